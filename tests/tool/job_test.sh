@@ -341,6 +341,122 @@ it_works_as_pid_1_with_its_own_proc_or_an_outer_one() {
   done
 }
 
+# Without CAP_KILL, root may not signal the processes of another user. Jobs start one with $FOREIGN.
+drop_the_right_to_kill() {
+  need setpriv
+  launcher=(setpriv --bounding-set -kill --inh-caps -kill env --default-signal)
+  "${launcher[@]}" setpriv --reuid 54321 true || skip "changing the user is not allowed here"
+  export FOREIGN=$scratch/foreign
+  cat >"$FOREIGN" <<'END'
+#!/bin/sh
+# Writes a.pid as the other user, and runs until that file is removed.
+chmod 777 .
+exec setpriv --reuid 54321 sh -c 'echo $$ >a.pid; while [ -e a.pid ]; do sleep 0.05; done'
+END
+  chmod +x "$FOREIGN"
+}
+
+await_refusal() {
+  await grep -q "cannot signal process $(pid_of a): .*the job may still be running" err
+  ! has_ended a || fail "the process could be signalled"
+}
+
+it_says_that_a_process_survives_the_end_of_the_job() {
+  drop_the_right_to_kill
+  local start_it
+  for start_it in '"$FOREIGN"' 'setsid "$FOREIGN"'; do
+    start_job "$start_it & wait" --ttl 3s --kill-after 100ms
+    await_started a
+    expect 0 "$redlock" release --force --yes r
+    expect_exit 74
+    await_refusal
+    [ "$(grep -c 'may still be running' err)" = 1 ] || fail "$(cat err)"
+  done
+}
+
+it_says_that_a_forwarded_signal_is_refused_and_keeps_the_lock() {
+  drop_the_right_to_kill
+  local option script
+  for option in --quiet --signal-command-only --wait-for-children; do
+    for script in 'exec "$FOREIGN"' '"$FOREIGN" & wait' 'setsid "$FOREIGN" & wait'; do
+      start_job "$script" "$option"
+      await_started a
+      kill -TERM "$holder"
+      await_refusal
+      expect_held
+      rm a.pid
+      if [[ $script = exec* ]]; then expect_exit 0; else expect_exit 143; fi
+    done
+  done
+}
+
+it_says_that_a_signal_has_reached_only_a_part_of_the_group() {
+  drop_the_right_to_kill
+  start_job 'trap : TERM; "$FOREIGN" & until wait; do :; done'
+  await_started a
+  kill -TERM "$(pid_of parent)"
+  await_refusal
+  rm a.pid
+  expect_exit 0
+}
+
+it_says_that_a_daemon_refuses_a_signal() {
+  drop_the_right_to_kill
+  local option
+  for option in --quiet --signal-command-only; do
+    start_job 'setsid -f "$FOREIGN"' --wait-for-children "$option"
+    await_started a
+    await test ! -e "/proc/$(pid_of cmd)"
+    kill -HUP "$holder"
+    await_refusal
+    rm a.pid
+    expect_exit 0
+  done
+}
+
+it_says_that_a_process_has_changed_its_user_before_sigkill() {
+  drop_the_right_to_kill
+  start_job 'trap "exec \"\$FOREIGN\"" TERM; : >ready; while :; do sleep 0.05; done' \
+    --ttl 3s --kill-after 3s
+  await test -e ready
+  expect 0 "$redlock" release --force --yes r
+  await_started a
+  await_refusal
+  rm a.pid
+  expect_exit 74
+}
+
+it_says_that_a_process_survives_in_place_of_a_dead_watchdog() {
+  drop_the_right_to_kill
+  start_job '"$FOREIGN" & wait'
+  await_started a
+  kill -KILL "$(pid_of parent)"
+  await_refusal
+  rm a.pid
+  expect_exit 71
+}
+
+it_says_that_a_process_survives_the_command_of_a_sandbox() {
+  drop_the_right_to_kill
+  cd "$(mktemp -d -p "$scratch")"
+  "${launcher[@]}" "$redlock" sandbox -n 1 -- bash -c '"$FOREIGN" & wait' 2>err &
+  holder=$!
+  await_started a
+  kill -TERM "$holder"
+  expect_exit 143
+  await_refusal
+}
+
+it_reports_no_process_that_a_signal_is_not_meant_for() {
+  drop_the_right_to_kill
+  start_job 'setsid "$FOREIGN" & trap "exit 0" USR1; : >ready; wait'
+  await_started a
+  await test -e ready
+  kill -USR1 "$holder"
+  expect_exit 0
+  ! contains err 'cannot signal' || fail "$(cat err)"
+}
+
 it_keeps_no_pipe_open_in_the_watchdog() { expect_pipe_closed; }
 
 it_keeps_no_pipe_open_on_a_kernel_without_close_range() {

@@ -234,8 +234,8 @@ class Terminal(Case):
         self.assertEqual(Path("got").read_text(), "a line\n")
 
 
-class Foreground(Case):
-    """redlock starts in the foreground, with the terminal as its input and output."""
+class ScriptCase(Case):
+    """Runs scripts on a terminal, as a user's shell does."""
 
     def setUp(self) -> None:
         super().setUp()
@@ -275,6 +275,10 @@ class Foreground(Case):
     def expect_answer(self) -> None:
         self.assertEqual(self.number("status"), 0)
         self.assertEqual(Path("got").read_text(), "a line\n")
+
+
+class Foreground(ScriptCase):
+    """redlock starts in the foreground, with the terminal as its input and output."""
 
     def test_a_cmd_that_ignores_sigttin_can_read(self) -> None:
         self.start_script(self.job(f"trap '' TTIN; {ASK}"))
@@ -477,6 +481,123 @@ class Foreground(Case):
         self.open_gate()
         self.expect_answer()
         await_true(lambda: is_gone(self.number("ready")))
+
+
+class WaitingForTheForeground(ScriptCase):
+    """redlock is in the background, and has stopped because its job wants the terminal."""
+
+    def start_stopped(self, step: str, *options: str, around: str = "") -> int:
+        """Returns the id of the outermost redlock, which leads its group."""
+        job = self.job(step, "--ttl=1m", "--kill-after=5s", *options)
+        # bash's `wait -f` does not return when the job stops.
+        script = f"set -m; {around} {job} & echo $! >ready; read x <gate; wait -f $!"
+        self.start_script(script, "bash")
+        await_true(lambda: status_field(self.number("ready"), "State") == "T")
+        return self.number("ready")
+
+    def expect_end(self, run: int, status: int, number: int = signal.SIGTERM) -> None:
+        """Sends the signals that timeout(1) and a shell's `kill %1` send."""
+        os.killpg(run, number)
+        os.killpg(run, signal.SIGCONT)
+        await_true(lambda: is_gone(run))
+        Path("gate").write_text("\n")
+        self.assertEqual(self.number("status"), status)
+        self.assert_released()
+
+    def test_sigterm_ends_a_job_that_reads_or_changes_modes(self) -> None:
+        for step in ASK, "stty -echo", "stty sane </dev/tty | cat":
+            for options in [], ["--signal-command-only"], ["--hold-at-least=1h"], ["--once-per=1h"]:
+                with self.subTest(step=step, options=options):
+                    self.expect_end(self.start_stopped(step, *options), 143)
+
+    def test_other_terminating_signals_end_it_too(self) -> None:
+        for number in signal.SIGHUP, signal.SIGQUIT, signal.SIGUSR1:
+            self.expect_end(self.start_stopped("exec " + ASK), 128 + number, number)
+
+    def test_a_job_that_handles_sigterm_keeps_its_status(self) -> None:
+        self.expect_end(self.start_stopped("trap 'exit 5' TERM; read x"), 5)
+
+    def test_a_job_that_wants_the_terminal_again_after_sigterm_is_ended(self) -> None:
+        for trap, status in ("'stty sane' TERM", 129), ("'' TERM", 129), ("'' TERM HUP", 137):
+            with self.subTest(trap):
+                self.expect_end(self.start_stopped(f"trap {trap}; read x"), status)
+
+    def test_sigterm_ends_a_child_that_it_waits_for(self) -> None:
+        step = f"(while kill -0 $$; do sleep 0.01; done; {ASK}) &"
+        self.expect_end(self.start_stopped(step, "--wait-for-children"), 143)
+
+    def test_sigterm_ends_it_while_it_ends_the_job(self) -> None:
+        step = "trap '' TERM; until [ -s said ]; do sleep 0.01; done; read x"
+        run = self.start_stopped(step, "--max-hold=3s", "--quiet", around="2>said")
+        self.expect_end(run, 74)
+
+    def test_sigterm_ends_nested_runs(self) -> None:
+        outer = f"redlock run --wait=30s {self.resource}/outer --"
+        self.expect_end(self.start_stopped(ASK, around=outer), 143)
+
+    def test_it_stops_again_after_bg_and_lends_the_terminal_after_fg(self) -> None:
+        job = self.job(ASK, "--ttl=1m")
+        self.start_script(f"set -m; {job} & echo $! >ready; read x <gate; fg")
+        run = self.number("ready")
+        for _ in range(3):
+            await_true(lambda: status_field(run, "State") == "T")
+            os.killpg(run, signal.SIGCONT)
+        await_true(lambda: status_field(run, "State") == "T")
+        self.open_gate()
+        self.expect_answer()
+
+    def test_timeout_ends_it(self) -> None:
+        self.start_script(f"timeout 1h {self.job('echo $PPID >ready; ' + ASK)}; exit $?")
+        run = int(status_field(self.number("ready"), "PPid"))
+        await_true(lambda: status_field(run, "State") == "T")
+        os.kill(int(status_field(run, "PPid")), signal.SIGALRM)  # the time is up
+        self.assertEqual(self.number("status"), 124)
+        self.assert_released()
+
+
+class WaitingForServers(Case):
+    """SIGTERM ends each wait for a server that does not reply."""
+
+    def setUp(self) -> None:
+        super().setUp()
+        self.server = numbers_in(os.environ["REDLOCK_SANDBOX"] + "/1/pid")[0]
+        self.addCleanup(os.kill, self.server, signal.SIGCONT)
+
+    def expect_wait_to_end(self, *options: str) -> None:
+        patient = ["--wait=forever", "--ttl=1m", "--node-timeout=30s", "--connect-timeout=1m"]
+        waiter = self.spawn([*self.run_line(*patient, *options), "touch", "ran"])
+        await_true(lambda: int(status_field(waiter.pid, "Threads")) > 1)
+        waiter.terminate()
+        self.assertEqual(waiter.wait(20), 143)
+        self.assertFalse(Path("ran").exists())
+
+    def test_while_it_connects(self) -> None:
+        os.kill(self.server, signal.SIGSTOP)
+        self.expect_wait_to_end()
+
+    def test_while_it_reads_a_password(self) -> None:
+        os.mkfifo("password")
+        self.expect_wait_to_end("--password-file=password")
+
+    def test_while_the_job_runs(self) -> None:
+        process, _ = self.start([*self.run_line("--ttl=1m"), "sh", "-c", IDLE])
+        await_true(is_idle)
+        os.kill(self.server, signal.SIGSTOP)
+        process.terminate()
+        self.assertEqual(process.wait(20), 143)
+
+    def test_after_the_job_has_ended(self) -> None:
+        step = f"kill -STOP {self.server}; echo $PPID >ready; exit 3"
+        for index, option in enumerate(("--quiet", "--hold-at-least=1h", "--once-per=1h")):
+            with self.subTest(option):
+                self.resource += str(index)
+                Path("ready").unlink(missing_ok=True)
+                os.kill(self.server, signal.SIGCONT)
+                process = self.spawn([*self.run_line("--ttl=1m", option), "sh", "-c", step])
+                watchdog = await_true(lambda: numbers_in("ready"))[0]
+                await_true(lambda watchdog=watchdog: is_gone(watchdog))
+                process.terminate()
+                self.assertEqual(process.wait(20), 3)
 
 
 class Interrupting(Case):

@@ -159,16 +159,26 @@ pid_t group_above(std::string_view name, pid_t group) {
   return 0;
 }
 
-bool send_signal(const process& to, int signal) {
+delivery send_signal(const process& to, int signal) {
   // The open directory keeps referring to one process, whatever becomes of its id.
   const descriptor directory(
       ::open(fmt::format("/proc/{}", to.id).c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  if (!directory) return false;
+  if (!directory) return delivery::gone;
   const auto now = read_stat(directory.fd(), "stat");
-  if (!now || !now->is(to)) return false;
-  if (::syscall(SYS_pidfd_send_signal, directory.fd(), signal, nullptr, 0) == 0) return true;
+  if (!now || !now->is(to)) return delivery::gone;
+  if (::syscall(SYS_pidfd_send_signal, directory.fd(), signal, nullptr, 0) == 0) {
+    return delivery::sent;
+  }
   // Old kernels and some container runtimes lack that call.
-  return errno != ESRCH && namespace_depth() == 0 && ::kill(to.id, signal) == 0;
+  if (errno != ESRCH && namespace_depth() == 0 && ::kill(to.id, signal) == 0) return delivery::sent;
+  return errno == ESRCH || now->is_zombie ? delivery::gone : delivery::refused;
+}
+
+std::optional<pid_t> refusing_member(pid_t group) {
+  for (const process& p : descendants([](const process&) { return false; })) {
+    if (p.group == group && send_signal(p, 0) == delivery::refused) return p.id;
+  }
+  return std::nullopt;
 }
 
 bool has_child(pid_t group) noexcept {

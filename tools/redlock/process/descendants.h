@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -47,8 +48,14 @@ struct process {
 // Finds a process with this name and a child in `group`, and returns its parent's group, or 0.
 [[nodiscard]] pid_t group_above(std::string_view name, pid_t group);
 
-// False if the process is gone or we lack the permission. Checks that its id was not reused.
-bool send_signal(const process& to, int signal);
+enum class delivery : std::uint8_t { sent, gone, refused };
+
+// Checks that the process's id was not reused. A zombie that refuses the signal counts as gone.
+[[nodiscard]] delivery send_signal(const process& to, int signal);
+
+// A descendant in this process group that we may not signal. kill() reports success for a group if
+// it has reached any member.
+[[nodiscard]] std::optional<pid_t> refusing_member(pid_t group);
 
 // Whether this process has a child that it has not reaped: in that process group, or in any for 0.
 [[nodiscard]] bool has_child(pid_t group = 0) noexcept;

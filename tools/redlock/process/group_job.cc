@@ -2,15 +2,14 @@
 
 #include "process/group_job.h"
 
-#include <fmt/format.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
 
 #include <cerrno>
 #include <csignal>
-#include <system_error>
+#include <utility>
 
-#include "output/streams.h"
+#include "process/descendants.h"
 
 namespace redlock::tool {
 
@@ -21,12 +20,13 @@ void group_job::forward(received_signal signal) {
 
 void group_job::resume() { signal_group(SIGCONT); }
 
-void group_job::signal_group(int signal) const {
-  if (::kill(-command_, signal) == 0) return;
+void group_job::signal_group(int signal) {
+  int error = ::kill(-command_, signal) == 0 ? 0 : errno;
   // It may have left the group that it was started in.
-  if (errno == ESRCH && (status_ || ::kill(command_, signal) == 0)) return;
-  warn(fmt::format("cannot signal process {}: {}", command_,
-                   std::generic_category().message(errno)));
+  if (error == ESRCH && !status_ && ::kill(command_, signal) != 0) error = errno;
+  if (!is_terminating(signal)) return;
+  if (error == EPERM) refused_by_ = status_ ? 0 : command_;
+  if (const auto member = refusing_member(command_)) refused_by_ = member;
 }
 
 void group_job::end(int signal) {
@@ -54,6 +54,7 @@ job_state group_job::update() {
     killed_ = clock::now() >= *kill_at_;
     if (killed_) signal_group(SIGKILL);
   }
+  state.refused_by = std::exchange(refused_by_, std::nullopt);
   if (!kill_at_ || killed_ || !has_members()) state.status = status_;
   return state;
 }

@@ -22,13 +22,14 @@ class group_job final : public job {
   [[nodiscard]] job_state update() override;
 
  private:
-  void signal_group(int signal) const;
+  void signal_group(int signal);
   [[nodiscard]] bool has_members() const;
 
   const pid_t command_;
   const clock::duration kill_after_;
   std::optional<int> status_;
   std::optional<clock::time_point> kill_at_;
+  std::optional<pid_t> refused_by_;  // for the next update()
   bool killed_ = false;
 };
 

@@ -25,6 +25,9 @@ struct job_state {
   pid_t lent_to = 0;              // CMD's group, if it has just taken the terminal at its start
   std::vector<received_signal> overheard = {};            // new reports of the terminal_listener
   std::optional<std::chrono::nanoseconds> update_within;  // empty: no timer is running
+  // A process that we were not permitted to send a terminating signal since the last update; 0 if
+  // /proc does not show it.
+  std::optional<pid_t> refused_by = {};
 };
 
 // Main thread only.

@@ -1,4 +1,4 @@
-// Signals read from a signalfd. No handler is ever installed.
+// Signals read from a signalfd. Only terminal.cc installs handlers, while it waits for `fg`.
 
 #include "process/signals.h"
 

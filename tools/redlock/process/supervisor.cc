@@ -2,6 +2,7 @@
 
 #include "process/supervisor.h"
 
+#include <fmt/format.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -32,6 +33,7 @@ int supervisor::wait() {
       terminal_.note_lent(state.lent_to);
       has_listener_ = true;
     }
+    if (state.refused_by) report_refusal(*state.refused_by);
     if (state.status) return finish(*state.status, state.overheard);
     relay(state.overheard);
     if (has_listener_ && signals_.take_terminal_demand()) yield_terminal();
@@ -76,6 +78,7 @@ void supervisor::take_signals() {
 void supervisor::note(int signal) {
   was_terminated_ = was_terminated_ || signal == SIGTERM;
   was_interrupted_ = was_interrupted_ || signal == SIGINT;
+  if (is_terminating(signal)) refused_by_.reset();
   if (is_suspending(signal)) suspending_.insert(signal);
 }
 
@@ -109,7 +112,7 @@ void supervisor::on_stop(int signal) {
   // An editor reads its suspend key itself, and nano then sends SIGSTOP.
   const bool by_ctrl_z = (signal == SIGTSTP || signal == SIGSTOP) && terminal_.is_lent();
   if (!by_us && !by_ctrl_z && !is_for_terminal) return;
-  if (!by_us && is_for_terminal && !terminal_.is_absent() && !terminal_.lend(job_.group())) {
+  if (!by_us && is_for_terminal && !terminal_.is_absent() && !may_get_terminal()) {
     if (is_ending_) return;
     // Stopped for good, it would keep the lock for ever.
     warn("the command wants a terminal, and there is none for it: it is ended");
@@ -118,7 +121,23 @@ void supervisor::on_stop(int signal) {
   }
   // We may have been stopped ourselves for long. Whoever must end is told so before it continues.
   ask();
+  take_signals();
   job_.resume();
+}
+
+// True if the job has the terminal now, or should be continued so that it asks again. After SIGTERM
+// we no longer stop for `fg`, since timeout(1) and `kill %1` continue us only once.
+bool supervisor::may_get_terminal() {
+  const lending outcome = terminal_.lend(job_.group(), !was_terminated_);
+  if (outcome != lending::in_background) return outcome == lending::done;
+  // The first stop that is reported after SIGTERM may have come before it.
+  return !was_terminated_ || !std::exchange(has_stopped_since_sigterm_, true);
+}
+
+void supervisor::report_refusal(pid_t process) {
+  if (std::exchange(refused_by_, process) == process) return;
+  warn(fmt::format("cannot signal {}: not permitted, so the job may still be running",
+                   process == 0 ? "a process" : fmt::format("process {}", process)));
 }
 
 int supervisor::finish(int status, const std::vector<received_signal>& overheard) {
@@ -142,6 +161,7 @@ int supervisor::finish(int status, const std::vector<received_signal>& overheard
 
 void supervisor::begin_to_end(int signal) {
   is_ending_ = true;
+  refused_by_.reset();
   job_.end(signal);
 }
 

@@ -51,6 +51,8 @@ class supervisor {
   void yield_terminal();
   void undo_ctrl_z();
   void on_stop(int signal);
+  [[nodiscard]] bool may_get_terminal();
+  void report_refusal(pid_t process);
   int finish(int status, const std::vector<received_signal>& overheard);
   void begin_to_end(int signal);
 
@@ -67,7 +69,9 @@ class supervisor {
   bool group_got_sigint_ = false;  // as the listener has reported, from any sender
   bool was_interrupted_ = false;
   bool was_terminated_ = false;
+  bool has_stopped_since_sigterm_ = false;  // for the terminal, in the background
   bool is_ending_ = false;
+  std::optional<pid_t> refused_by_;  // as last reported, unless a new signal has been sent since
 };
 
 }  // namespace redlock::tool

@@ -18,21 +18,39 @@
 namespace redlock::tool {
 namespace {
 
-// Whether the terminal serves our process group. Unless it does, the kernel stops the group as soon
-// as it wants to change that, and as often as it is continued in the background. [Whoever started
-// us, a script perhaps, must stop with us for its own parent to notice.] An orphaned group, which
-// nobody could continue, is not stopped, and gets an error.
-bool comes_to_foreground(int tty) noexcept {
-  if (::tcgetpgrp(tty) == ::getpgrp()) return true;
-  if (is_ignored(SIGTTOU)) return false;  // we would take it from others
-  sigset_t ttou;
+// Without SA_RESTART, the signal makes a system call fail with EINTR.
+void interrupt_with(int signal, void (*handler)(int)) noexcept {
+  struct sigaction action {};
+  action.sa_handler = handler;
+  ::sigaction(signal, &action, nullptr);
+}
+
+// SIGCONT may come just before the call that would stop us, which then must not.
+void on_continued(int /*signal*/) noexcept {
+  interrupt_with(SIGTTOU, [](int) {});
+}
+
+// The kernel stops a background group that asks for the terminal, including a calling script, whose
+// shell must notice. An orphaned group, which nobody could continue, gets an error instead.
+//
+// The kernel would also repeat the call after each SIGCONT, and stop us again before we have read
+// the SIGTERM that came with it. So SIGCONT has a handler meanwhile.
+lending stop_for_foreground(int tty) noexcept {
+  if (is_ignored(SIGTTOU)) return lending::impossible;  // we would take it from others
+  sigset_t both;
   sigset_t before;
-  sigemptyset(&ttou);
-  sigaddset(&ttou, SIGTTOU);
-  ::pthread_sigmask(SIG_UNBLOCK, &ttou, &before);
-  const bool does = ::tcsetpgrp(tty, ::getpgrp()) == 0;
+  sigemptyset(&both);
+  sigaddset(&both, SIGTTOU);
+  sigaddset(&both, SIGCONT);
+  interrupt_with(SIGCONT, on_continued);
+  ::pthread_sigmask(SIG_UNBLOCK, &both, &before);
+  const bool is_refused =
+      !is_termination_pending() && ::tcsetpgrp(tty, ::getpgrp()) != 0 && errno != EINTR;
   ::pthread_sigmask(SIG_SETMASK, &before, nullptr);
-  return does;
+  interrupt_with(SIGCONT, SIG_DFL);
+  interrupt_with(SIGTTOU, SIG_DFL);
+  if (::tcgetpgrp(tty) == ::getpgrp()) return lending::done;
+  return is_refused ? lending::impossible : lending::in_background;
 }
 
 // Whether a run in our group, or a chain of nested ones, has lent the terminal to `group`. Our
@@ -137,16 +155,20 @@ bool terminal::open() {
 
 bool terminal::is_absent() { return !open() && errno == ENXIO; }
 
-bool terminal::lend(pid_t group) {
-  if (!open()) return false;
-  if (::tcgetpgrp(tty_.fd()) == group) return true;
-  if (!is_at_our_disposal(tty_.fd()) && !comes_to_foreground(tty_.fd())) return false;
+lending terminal::lend(pid_t group, bool may_stop) {
+  if (!open()) return lending::impossible;
+  if (::tcgetpgrp(tty_.fd()) == group) return lending::done;
+  if (!is_at_our_disposal(tty_.fd()) && !is_foreground()) {
+    const lending outcome = may_stop ? stop_for_foreground(tty_.fd()) : lending::in_background;
+    if (outcome != lending::done) return outcome;
+  }
   // A parallel run's job may have changed the modes, so earlier ones are better.
   if (!std::exchange(was_lent_, true) && (!modes_ || is_foreground())) save_modes();
   // The job may have ended while we waited for `fg`.
-  if (::tcsetpgrp(tty_.fd(), group) != 0) return is_empty(group);
+  if (::tcsetpgrp(tty_.fd(), group) != 0)
+    return is_empty(group) ? lending::done : lending::impossible;
   lent_to_ = group;
-  return true;
+  return lending::done;
 }
 
 }  // namespace redlock::tool

@@ -15,6 +15,7 @@
 #include <sys/types.h>
 #include <termios.h>
 
+#include <cstdint>
 #include <optional>
 
 #include "process/descriptor.h"
@@ -41,7 +42,13 @@ class ctrl_z_undo {
   clock::time_point until_;
 };
 
-// REQUIRES: SIGTTIN and SIGTTOU are blocked in every thread (signal_queue).
+enum class lending : std::uint8_t {
+  done,
+  in_background,  // we are still there, but a shell's `fg` may change that
+  impossible,     // there is no terminal, or nobody could bring us to the foreground
+};
+
+// REQUIRES: SIGTTIN, SIGTTOU and SIGCONT are blocked in every thread (signal_queue).
 class terminal {
  public:
   terminal();
@@ -49,10 +56,9 @@ class terminal {
   terminal& operator=(const terminal&) = delete;
   ~terminal() { take_back(); }
 
-  // Makes `group` the one that the terminal serves, once we are it: until somebody (a shell's `fg`)
-  // brings us to the foreground, this process is stopped, as if it had used the terminal itself.
-  // False if nobody can, or there is no terminal.
-  bool lend(pid_t group);
+  // Makes `group` the one that the terminal serves. In the background, if `may_stop` is set, this
+  // process first stops until it is continued, as if it had used the terminal itself.
+  [[nodiscard]] lending lend(pid_t group, bool may_stop);
 
   // Records that `group` has taken the terminal from us.
   void note_lent(pid_t group);

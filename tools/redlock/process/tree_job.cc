@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <csignal>
 #include <set>
 #include <utility>
@@ -80,13 +81,27 @@ void tree_job::forward_to_rest(int signal, int group_got) {
   if (!options_.signal_command_only) return signal_all(signal, group_got);
   // The orphans, such as a server that has made itself a daemon, stand in for CMD.
   for (const auto& p : members()) {
-    if (p.is_child && (group_got == 0 || p.group != command_)) send_signal(p, signal);
+    if (p.is_child && (group_got == 0 || p.group != command_)) signal_one(p, signal);
   }
 }
 
-void tree_job::signal_command(int signal, bool with_group) const {
+// Keeps the first process whose id is known.
+void tree_job::note_refusal(int signal, pid_t by) {
+  if (is_terminating(signal) && refused_by_.value_or(0) == 0) refused_by_ = by;
+}
+
+bool tree_job::signal_one(const process& p, int signal) {
+  const delivery outcome = send_signal(p, signal);
+  if (outcome == delivery::refused) note_refusal(signal, p.id);
+  return outcome == delivery::sent;
+}
+
+void tree_job::signal_command(int signal, bool with_group) {
   if (with_group) signal_group(signal);
-  if (!status_ && (!with_group || ::getpgid(command_) != command_)) ::kill(command_, signal);
+  const bool needs_its_own = !status_ && (!with_group || ::getpgid(command_) != command_);
+  if (needs_its_own && ::kill(command_, signal) != 0) note_refusal(signal, command_);
+  if (!with_group || !is_terminating(signal)) return;
+  if (const auto member = refusing_member(command_)) note_refusal(signal, *member);
 }
 
 void tree_job::end(int signal) {
@@ -103,6 +118,9 @@ job_state tree_job::update() {
   job_state state;
   reap(state);
   const auto is_empty = [this] { return strangers_.empty() ? !has_child() : members().empty(); };
+  // A process that is left although SIGKILL has reached none may be hidden in /proc.
+  if (is_stuck && !is_empty()) note_refusal(SIGKILL, 0);
+  state.refused_by = std::exchange(refused_by_, std::nullopt);
   if (!kill_at_) {
     if (!options_.wait_for_children || is_empty()) state.status = final_status();
     return state;
@@ -182,14 +200,17 @@ void tree_job::on_command_exit(int status) {
   terminated_at_ = clock::now();
 }
 
-bool tree_job::signal_group(int signal) const {
-  return command_ != 0 && has_child(command_) && ::kill(-command_, signal) == 0;
+bool tree_job::signal_group(int signal) {
+  if (command_ == 0 || !has_child(command_)) return false;
+  if (::kill(-command_, signal) == 0) return true;
+  if (errno == EPERM) note_refusal(signal, 0);
+  return false;
 }
 
 // Many programs take a second signal as an order to quit without cleaning up. So this spares the
 // processes that have already received `group_got` (0: none), and the jobs of nested runs, whose
 // own redlock forwards the signal.
-void tree_job::signal_all(int signal, int group_got) const {
+void tree_job::signal_all(int signal, int group_got) {
   // The scan comes first, so that it does not find the commands that signal handlers start.
   const auto all =
       descendants([this](const process& p) { return is_stranger(p) || p.name == watchdog_name; });
@@ -197,7 +218,11 @@ void tree_job::signal_all(int signal, int group_got) const {
   for (const auto& p : all) {
     const bool has_it =
         p.group == command_ && (group_is_done || (group_got != 0 && !p.ignores(group_got)));
-    if (!has_it) send_signal(p, signal);
+    if (!has_it) {
+      signal_one(p, signal);
+    } else if (send_signal(p, 0) == delivery::refused) {
+      note_refusal(signal, p.id);
+    }
   }
 }
 
@@ -209,7 +234,7 @@ void tree_job::begin_to_end(int signal, int group_got) {
 }
 
 // Returns whether it reached a process whose end is worth waiting for.
-bool tree_job::kill_all() const {
+bool tree_job::kill_all() {
   bool reached = signal_group(SIGKILL);
   std::set<pid_t> groups_done{0, 1, command_, ::getpgrp(), ::getpgid(::getppid())};
   const auto all = members();
@@ -218,7 +243,7 @@ bool tree_job::kill_all() const {
     if (p.is_child && groups_done.insert(p.group).second && has_child(p.group)) {
       ::kill(-p.group, SIGKILL);
     }
-    if (send_signal(p, SIGKILL) && (p.is_child || !p.is_zombie)) reached = true;
+    if (signal_one(p, SIGKILL) && (p.is_child || !p.is_zombie)) reached = true;
   }
   return reached;
 }

@@ -58,11 +58,13 @@ class tree_job final : public job {
   void forward_to_command(int signal, bool is_from_terminal);
   bool note_stop_request(int signal, bool with_group);
   void forward_to_rest(int signal, int group_got);
-  void signal_command(int signal, bool with_group) const;
-  bool signal_group(int signal) const;
-  void signal_all(int signal, int group_got) const;
+  void note_refusal(int signal, pid_t by);
+  bool signal_one(const process& p, int signal);
+  void signal_command(int signal, bool with_group);
+  bool signal_group(int signal);
+  void signal_all(int signal, int group_got);
   void begin_to_end(int signal, int group_got);
-  [[nodiscard]] bool kill_all() const;
+  [[nodiscard]] bool kill_all();
 
   const pid_t command_;
   const job_options options_;
@@ -72,10 +74,11 @@ class tree_job final : public job {
   std::optional<clock::time_point> kill_at_;  // once the job is ending
   // When CMD ended before we had a signal to forward, so that we sent SIGTERM of our own accord.
   std::optional<clock::time_point> terminated_at_;
-  std::set<int> forwarded_;    // the terminating signals that we have passed on
-  int stop_request_ = 0;       // the last forwarded signal that asks CMD to end
-  int rest_stop_request_ = 0;  // the same for the remaining processes, after CMD has exited
-  int cut_short_by_ = 0;       // the first forwarded signal that ended a process we wait for
+  std::optional<pid_t> refused_by_;  // for the next update()
+  std::set<int> forwarded_;          // the terminating signals that we have passed on
+  int stop_request_ = 0;             // the last forwarded signal that asks CMD to end
+  int rest_stop_request_ = 0;        // the same for the remaining processes, after CMD has exited
+  int cut_short_by_ = 0;             // the first forwarded signal that ended a process we wait for
   bool group_has_stop_request_ = false;
   bool waits_for_survivors_ = true;
 };

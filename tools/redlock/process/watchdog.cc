@@ -105,6 +105,7 @@ void watch_job(pid_t parent, tree_job& tree, clock::time_point deadline,
     if (must_resume) tree.resume();
 
     const auto state = tree.update();
+    if (state.refused_by) channel.send(message_kind::refused, *state.refused_by);
     if (state.status) {
       return channel.send(expired ? message_kind::expired : message_kind::over, *state.status);
     }

@@ -37,7 +37,8 @@ void watchdog_channel::send(message_kind kind, std::int64_t value, std::string_v
   std::memcpy(&packet[1], &value, sizeof value);
   packet += text.substr(0, packet_text_max);
   const bool may_drop = kind == message_kind::stopped || kind == message_kind::signalled ||
-                        kind == message_kind::left_children || kind == message_kind::overheard;
+                        kind == message_kind::left_children || kind == message_kind::overheard ||
+                        kind == message_kind::refused;
   const int flags = MSG_NOSIGNAL | (may_drop ? MSG_DONTWAIT : 0);
   while (::send(fd(), packet.data(), packet.size(), flags) < 0 && errno == EINTR) {
   }

@@ -29,6 +29,7 @@ enum class message_kind : std::uint8_t {
   started,        // value: CMD's process id
   stopped,        // value: the signal that stopped CMD
   signalled,      // value: a signal that was sent to the watchdog, which has passed it on
+  refused,        // value: job_state::refused_by
   left_children,  // CMD has exited, and the job goes on
   over,           // value: CMD's status, as from waitpid()
   expired,        // like `over`, for a job that was still running at the deadline

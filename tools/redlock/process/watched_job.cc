@@ -126,6 +126,7 @@ job_state watched_job::read_reports() {
     if (m->kind == message_kind::started) command_ = value;
     if (m->kind == message_kind::stopped) state.stopped_by = value;
     if (m->kind == message_kind::signalled) state.signals.push_back(value);
+    if (m->kind == message_kind::refused) state.refused_by = value;
     if (m->kind == message_kind::left_children) state.left_children = true;
     if (m->kind == message_kind::expired) expired_ = true;
     if (m->kind == message_kind::over || expired_) state.status = value;
