@@ -33,7 +33,8 @@ def use(locks, function, **options):
         getattr(locks, function)("unused", **options).acquire().release()
 
 
-@pytest.mark.parametrize("option", [name for _, name in options_of("File")] + ["tls_server_name"])
+@pytest.mark.parametrize("option", [
+    p.name for p in keywords(r.LockManager) if p.name.endswith(("_file", "_server_name"))])
 def test_a_key_in_place_of_a_path_is_not_repeated(option):
     key = "-----BEGIN PRIVATE KEY-----\ns3cret\n-----END PRIVATE KEY-----\n"
     options = {"tls_certificate_file": "/dev/null", "sentinel_tls_certificate_file": "/dev/null"}
