@@ -9,14 +9,20 @@
 #include <poll.h>
 #include <sys/un.h>
 #include <unistd.h>
+#include <uv.h>
 
 #include <array>
 #include <cerrno>
 #include <cstring>
 #include <string>
 
+#include "platform/uv/loop.h"
+
 namespace redlock::platform::uv {
 namespace {
+
+// If set, recv() on this thread lets the clock advance, and stores the time at which it returns.
+thread_local time_point* recv_returned_at = nullptr;
 
 using namespace std::string_view_literals;
 
@@ -211,5 +217,74 @@ TEST(Stream, ClosesItsConnectionOnceWhoeverOwnsItLast) {
   EXPECT_EQ(other.hear(1), "") << "the peer sees the end";
 }
 
+// A stream on a loop of its own, which notes the time that it is given with its data.
+class timed_reader final : loop_handler, stream::handler {
+ public:
+  explicit timed_reader(const peer& from) {
+    loop_.open(*this);
+    EXPECT_EQ(stream_->open(numeric_addresses("127.0.0.1", from.port()).at(0), {}), "");
+  }
+  timed_reader(const timed_reader&) = delete;
+  timed_reader& operator=(const timed_reader&) = delete;
+  ~timed_reader() {
+    stream_->close();
+    loop_.close();
+  }
+
+  // Returns `never` if the connection breaks instead.
+  time_point await_data() {
+    while (!has_result_) uv_run(loop_.uv(), UV_RUN_ONCE);
+    return data_at_;
+  }
+
+ private:
+  void on_event(time_point /*now*/) noexcept override {}
+  time_point on_iteration_end(time_point /*read_until*/, time_point /*now*/) noexcept override {
+    return never;
+  }
+  void on_connected(time_point /*now*/) noexcept override {}
+  void on_writable(time_point /*now*/) noexcept override {}
+  void on_broken(stream_error /*error*/, time_point /*now*/) noexcept override {
+    has_result_ = true;
+  }
+  void on_data(std::string_view /*bytes*/, time_point now) noexcept override {
+    data_at_ = now;
+    has_result_ = true;
+  }
+
+  loop loop_{nullptr};
+  std::unique_ptr<stream> stream_ = loop_.make_stream(*this);
+  bool has_result_ = false;
+  time_point data_at_ = never;
+};
+
+TEST(a_socket_stream, reads_the_clock_after_the_bytes_have_arrived) {
+  peer server;
+  timed_reader client(server);
+  server.take();
+  server.say(":1\r\n");
+
+  time_point arrived_by = never;
+  recv_returned_at = &arrived_by;
+  const time_point reported = client.await_data();
+  recv_returned_at = nullptr;
+
+  ASSERT_NE(reported, never);
+  EXPECT_GE(reported, arrived_by);
+}
+
 }  // namespace
 }  // namespace redlock::platform::uv
+
+// Replaces the C library's function, so that a test can pause its caller just before the read.
+// NOLINTNEXTLINE(readability-inconsistent-declaration-parameter-name)
+extern "C" ssize_t recv(int fd, void* into, std::size_t size, int flags) {
+  using redlock::clock;
+  auto* const returned_at = redlock::platform::uv::recv_returned_at;
+  if (returned_at == nullptr) return ::recvfrom(fd, into, size, flags, nullptr, nullptr);
+  for (const auto called_at = clock::now(); clock::now() == called_at;) {
+  }
+  const ssize_t got = ::recvfrom(fd, into, size, flags, nullptr, nullptr);
+  if (got > 0) *returned_at = clock::now();
+  return got;
+}

@@ -147,6 +147,8 @@ bool socket_stream::read_once() noexcept {
   const std::span<char> into = loop_.buffer();
   const std::ptrdiff_t got = tls_ ? tls_->receive(into) : socket_.receive(into);
   if (got == -EAGAIN) return false;
+  // Read the clock only after the bytes. The process can pause at any point, and an earlier reading
+  // would let votes that arrived after a deadline count as if they had come in time (G3).
   const time_point now = clock::now();
   if (got <= 0) {
     end(got == 0 ? stream_error{"the server closed the connection"} : failed("read failed", got),
