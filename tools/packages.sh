@@ -29,6 +29,7 @@
 #   coverage    measures line coverage
 #   mutants     runs tests/mutants/run
 #   model       runs tests/model/run
+#   proof       runs tests/proof/run
 #   api-docs    builds the API reference
 #   lint        checks the sources
 #   roots       makes a bare Debian to test in
@@ -93,6 +94,7 @@ sets_of() {
       valgrind) echo valgrind ;;
       mutants) echo python3 ;;
       model) echo spin gcc libc6-dev python3 ;;
+      proof) echo python3 python3-z3 ;;
       api-docs) echo doxygen python3 ;;
       lint)
         sets_of api-docs
