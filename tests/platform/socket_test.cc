@@ -231,16 +231,16 @@ class timed_reader final : loop_handler, stream::handler {
     loop_.close();
   }
 
-  // Returns `never` if the connection breaks instead.
+  // Returns `never` if the connection breaks, or no data comes.
   time_point await_data() {
-    while (!has_result_) uv_run(loop_.uv(), UV_RUN_ONCE);
+    while (!has_result_ && clock::now() < deadline_) uv_run(loop_.uv(), UV_RUN_ONCE);
     return data_at_;
   }
 
  private:
   void on_event(time_point /*now*/) noexcept override {}
   time_point on_iteration_end(time_point /*read_until*/, time_point /*now*/) noexcept override {
-    return never;
+    return deadline_;
   }
   void on_connected(time_point /*now*/) noexcept override {}
   void on_writable(time_point /*now*/) noexcept override {}
@@ -254,6 +254,7 @@ class timed_reader final : loop_handler, stream::handler {
 
   loop loop_{nullptr};
   std::unique_ptr<stream> stream_ = loop_.make_stream(*this);
+  time_point deadline_ = clock::now() + std::chrono::seconds{20};
   bool has_result_ = false;
   time_point data_at_ = never;
 };
