@@ -36,7 +36,8 @@ HYPOTHESES = {
         ("Each connection leads to one Redis",), test="check_that_a_crash_closes_connections"),
     "assume_durable_keeps_data": Source(("A node with `durable=1`",), test="broken_assumptions"),
     "assume_durable_after_the_guard": Source(
-        reason="The runbook's procedures, event 5 of the promise, wait that long."),
+        reason="The runbook's procedures, event 5 of the promise, wait that long. Only with a "
+               "drift_factor near 0 is their guard time shorter, by at most 2 ms."),
     "assume_new_server_starts_later": Source(
         reason="Event 4 of the promise includes no other replacement."),
     "assume_only_releases_delete": Source(
