@@ -300,7 +300,8 @@ struct options {
   ///
   /// A lease is valid for `ttl - (ttl * drift_factor + 2 ms)`, and the guards last longer by this
   /// factor. The promise depends on the smallest value of any client. The default needs a limit on
-  /// the hosts' slew rate (docs/servers.md); use 0.2 if you cannot set one. Range: 0 to 0.5.
+  /// the hosts' slew rate (docs/servers.md); use 0.2 if you cannot set one. Where fences matter,
+  /// each endpoint::ttl_limit must be at least `8 s + 10 s * drift_factor`. Range: 0 to 0.5.
   double drift_factor = 0.01;
 
   /// The longest TTL that this client may request.

@@ -39,9 +39,12 @@ struct a_pipeline : testing::Test,
     pipeline.flush({});
     return server.take_commands();
   }
-  void acquire(core::voter_id v) {
+  void acquire(core::voter_id v, bool is_fenced = false) {
+    core::command command{};
+    command.fenced = is_fenced;
     lock.words.write({.key = "k", .token = "t"});
-    pipeline.enqueue({.from = &lock, .priority = send_priority::acquires, .voter = v});
+    pipeline.enqueue(
+        {.from = &lock, .command = command, .priority = send_priority::acquires, .voter = v});
   }
   void reply_text(const std::string& text) {
     server.reply("$" + std::to_string(text.size()) + "\r\n" + text + "\r\n");
@@ -67,7 +70,8 @@ struct a_pipeline : testing::Test,
   void on_hung(at /*now*/) noexcept override {}
   void on_load_changed() noexcept override {}
   void on_pending_changed(std::size_t /*commands*/) noexcept override {}
-  bool on_clock(const std::optional<core::clock_sample>& /*s*/, at /*now*/) noexcept override {
+  bool on_clock(const std::optional<core::clock_sample>& s, at /*now*/) noexcept override {
+    if (s) samples_sent.push_back(s->sent);
     return false;
   }
   bool on_marker(core::voter_id v, const std::optional<core::marker>& /*read*/,
@@ -95,6 +99,7 @@ struct a_pipeline : testing::Test,
   }
 
   std::string events;
+  std::vector<at> samples_sent;
   recording_sender lock;
   scripted_connection server{*this};
   loop_context loop{server};
@@ -116,6 +121,18 @@ TEST_F(a_pipeline, reports_votes_only_after_their_markers_and_the_clock) {  // D
   EXPECT_TRUE(lock.answers.empty());
   server.reply(time_reply);
   EXPECT_EQ(lock.answers, (std::vector{answer::yes, answer::yes, answer::guarded}));
+}
+
+// Each flush() has a reading of the clock from before the pause.
+TEST_F(a_pipeline, dates_the_time_behind_a_fenced_vote_after_a_pause) {  // F1
+  const std::vector<at> resumed{at{std::chrono::seconds{60}}, at{std::chrono::seconds{120}}};
+  for (const at time : resumed) {
+    server.time = time;
+    acquire(0, /*is_fenced=*/true);
+    EXPECT_EQ(flush(), "EVAL GET TIME ");
+  }
+  for (int i = 0; i < 2; ++i) server.reply(std::string("-BUSY x\r\n$-1\r\n") + time_reply);
+  EXPECT_EQ(samples_sent, resumed);
 }
 
 TEST_F(a_pipeline, counts_no_vote_whose_marker_or_clock_cannot_be_read) {

@@ -1,4 +1,5 @@
-// scripted_connection: a connection whose server is the test itself. Time stands still.
+// scripted_connection: a connection whose server is the test itself. Time stands still
+// unless the test sets it.
 
 #ifndef REDLOCK_TESTS_CLIENT_SCRIPTED_CONNECTION_H
 #define REDLOCK_TESTS_CLIENT_SCRIPTED_CONNECTION_H
@@ -13,6 +14,9 @@ namespace redlock::client {
 class scripted_connection final : public idle_loop {
  public:
   explicit scripted_connection(connection::listener& user) : link_(*this, user) {}
+
+  platform::time_point time = {};
+  platform::time_point now() const noexcept override { return time; }
 
   connection& link() { return link_; }
   void connect() { reader_->on_connected({}); }

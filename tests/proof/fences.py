@@ -252,8 +252,7 @@ def ask(s: State, t: Token, n: Node) -> None:
 def hear(s: State, t: Token, n: Node) -> None:
     """The client takes a node's counter, after the reply to the TIME behind the vote.
 
-    The code can date that TIME earlier than this step allows; see the omissions in
-    docs/internals/proof.md. Code: `vote_gate::on_clock`, `quorum_round::on_vote`.
+    Code: `vote_checker::write`, `vote_gate::on_clock`, `quorum_round::on_vote`.
     """
     s.need(s.yes[t, n], s.sampled[t, n],
            rule("D4_time_follows_the_vote", s.sample_sent[t, n] >= s.asked_at[t, n]))

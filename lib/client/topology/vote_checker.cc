@@ -54,6 +54,12 @@ void vote_checker::write(const request& r, core::time_point now) noexcept {
       pipeline_.expect_reply({.plain = this, .voter = v, .step = marker_read}, now);
     });
     out += protocol::time_command;
+    // `now` can be from before a pause, after which the attempt began. The sample would then look
+    // too imprecise to keep, and an older one could leave the fence too low (F1).
+    if (std::exchange(has_fenced_write_, false)) {
+      fenced_sent_.push(pipeline_.read_clock());
+      return pipeline_.expect_reply({.plain = this, .step = fenced_clock_read}, now);
+    }
   }
   pipeline_.expect_reply(r, now);
 }
@@ -62,6 +68,7 @@ void vote_checker::write(const request& r, core::time_point now) noexcept {
 void vote_checker::on_reply(const request& r, const redisReply& reply, core::time_point sent,
                             core::time_point now) noexcept {
   if (r.step == clock_read) return on_clock(reply, sent, now);
+  if (r.step == fenced_clock_read) return on_clock(reply, fenced_sent_.pop(), now);
   const std::string_view text = protocol::text_of(reply);
   if (reply.type == REDIS_REPLY_ERROR && !protocol::is_wrong_type(text)) {
     listener_.on_marker_error(r.voter, reply, now);
@@ -89,6 +96,7 @@ void vote_checker::on_clock(const redisReply& reply, core::time_point sent,
 }
 
 void vote_checker::on_disconnected(std::string_view why, core::time_point now) noexcept {
+  fenced_sent_ = {};
   gate_.on_disconnected(to_sender(why, now));
 }
 

@@ -50,7 +50,10 @@ class vote_checker final : private query {
   void carry_marker(core::voter_id v, std::uint64_t epoch, const core::marker& old,
                     core::milliseconds deadline);
 
-  void on_script_write(const request& r) { gate_.on_written(r.command.what, r.voter); }
+  void on_script_write(const request& r) {
+    gate_.on_written(r.command.what, r.voter);
+    has_fenced_write_ |= r.command.fenced;
+  }
   void on_write_end(core::time_point now) noexcept {
     if (gate_.is_check_due()) write({.plain = this, .step = clock_read}, now);
   }
@@ -61,7 +64,7 @@ class vote_checker final : private query {
   void on_disconnected(std::string_view why, core::time_point now) noexcept;
 
  private:
-  enum step : std::uint8_t { clock_read, marker_read, marker_write };
+  enum step : std::uint8_t { clock_read, fenced_clock_read, marker_read, marker_write };
   // A yes that gate_ holds back until the server's clock and marker have been checked.
   struct vote {
     sender* from = nullptr;
@@ -82,6 +85,8 @@ class vote_checker final : private query {
   // For each voter: the encoded command that is queued to write its marker.
   std::vector<std::string> writes_;
   core::vote_gate<vote> gate_;
+  bool has_fenced_write_ = false;             // True if no TIME has followed a fenced command yet.
+  util::ring<core::time_point> fenced_sent_;  // When each pending fenced_clock_read was written.
 };
 
 }  // namespace redlock::client

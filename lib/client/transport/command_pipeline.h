@@ -165,6 +165,7 @@ class command_pipeline final : private timer, private query {
   // Notes that a command was appended to out(), and that its reply belongs to `r`. Call it only
   // from query::write(), listener::on_script_write() or listener::on_write_end().
   void expect_reply(const request& r, core::time_point now) noexcept { add_pending(r, false, now); }
+  [[nodiscard]] core::time_point read_clock() const noexcept { return loop_.now(); }
   // Returns true, and tells the listener, if the reply redirects the command to another server.
   [[nodiscard]] bool detect_redirection(const redisReply& reply, core::time_point now) noexcept;
   // Ends the connection, since its replies no longer match the commands.
