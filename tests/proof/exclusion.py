@@ -41,7 +41,7 @@ from z3 import And, If, Implies, Not, Or
 
 member = Table(FLAG, NODE, QUORUM, name="member")
 list_version = Table(NUMBER, QUORUM, name="list_version")  # Each rollout adds 1.
-unverified = Table(FLAG, TOKEN, NODE, name="unverified")  # It denies the client INFO, at times.
+unverified = Table(FLAG, TOKEN, NODE, name="unverified")  # At times, it gives no complete INFO.
 earlier = Table(FLAG, TOKEN, TOKEN, name="earlier")  # a is an earlier attempt of b's operation.
 shares = Table(FLAG, TOKEN, TOKEN, name="shares")  # Two readers, two permits, or one owner.
 
@@ -139,6 +139,11 @@ def is_active(s: State, t: Token) -> Term:
     return Or(s.pending[t], s.held[t])
 
 
+def is_possible_ttl(s: State, t: Token, ttl: Term) -> Term:
+    """After an adoption or the end of the lease, a key may have a TTL that no round has had."""
+    return Or(ttl <= s.longest_ttl[t], s.adopted[t], Not(is_active(s, t)))
+
+
 def relies_on_kept(s: State, t: Token, n: Node) -> Term:
     """N9's exception for kept keys needs an unverified node, which no adopter has."""
     return And(unverified[t, n], Not(s.adopted[t]))
@@ -190,7 +195,8 @@ def tick(s: State) -> None:
     s.now += elapsed
     s.server_clock.assign_all(lambda n: s.server_clock[n] + on_server[n])
     s.clock.assign_all(lambda t: s.clock[t] + on_client[t])
-    # Any client may watch the rest of a detached lease, so it runs down with the slowest clock.
+    # Any client may watch the rest of a detached lease. So that rest shrinks only by `elapsed`,
+    # and its end moves by whatever its client's clock has gained.
     s.valid_until.assign_all(
         lambda t: s.valid_until[t] + If(s.detached[t], on_client[t] - elapsed, 0))
 
@@ -211,13 +217,26 @@ def start_process(s: State, n: Node) -> None:
 def restart(s: State, n: Node) -> None:
     """A server restarts, empty or from a file of any age. Code: none.
 
+    If its clock is set back meanwhile, the file's keys last longer, and expired ones can return.
+    A server that stays stopped for the size of that step only seems to have stood still. Repeated
+    restarts stand for that time, each of which may start an unexpired key's TTL again.
+
     A restart that loses nothing, as that of a durable node, is only a pause.
     """
     in_file = Table(NUMBER, TOKEN)
-    s.need(every(lambda t: in_file[t] <= s.saved_expiry[t, n]),
+
+    def may_be_in_file(t: Token) -> Term:
+        starts_again = And(s.saved_expiry[t, n] > s.server_clock[n],
+                           is_possible_ttl(s, t, in_file[t] - s.server_clock[n] - 1))
+        may_return = rule("assume_no_expired_key_returns", Not(unverified[t, n]))
+        return Or(in_file[t] <= s.saved_expiry[t, n], starts_again,
+                  And(s.saved_expiry[t, n] > 0, may_return))
+
+    s.need(every(may_be_in_file),
            every(lambda a, b: Implies(conflict(a, b), Or(in_file[a] <= s.server_clock[n],
                                                          in_file[b] <= s.server_clock[n]))))
     s.expiry.assign_all(lambda t, m: If(m == n, in_file[t], s.expiry[t, m]))
+    s.saved_expiry.assign_all(lambda t, m: greater(s.saved_expiry[t, m], s.expiry[t, m]))
     start_process(s, n)
 
 
@@ -266,10 +285,13 @@ def vote(s: State, t: Token, n: Node) -> None:
 def run_uncounted(s: State, t: Token, n: Node) -> None:
     """Any other acquire, refill, renewal or last extension runs, however late and often.
 
+    It may create the key at any time, unless the client relies on a kept key there. Only then does
+    the proof need to know which commands can still arrive.
+
     Code: `acquire.lua`, `renew.lua`, `held_lease::ttl_to_last`, `lock_fsm::release_after`.
     """
     ttl = unknown(NUMBER)
-    s.need(ttl > 0, Or(ttl <= s.longest_ttl[t], s.adopted[t], Not(is_active(s, t))))
+    s.need(ttl > 0, is_possible_ttl(s, t, ttl))
     set_key(s, t, n, ttl, creates=If(relies_on_kept(s, t, n), s.may_create[t, n], s.used[t]))
 
 
@@ -378,7 +400,10 @@ def refill(s: State, t: Token, n: Node) -> None:
 
 @step
 def mark_kept(s: State, t: Token, n: Node) -> None:
-    """A late yes marks a key as kept, even if it is gone now. Code: `lock_fsm::filter_reply`."""
+    """A late yes marks a key as kept. Code: `lock_fsm::filter_reply`.
+
+    The key may be gone by now. The mark only matters for a later yes, which needs the key.
+    """
     s.need(s.connected[t, n], s.clock[t] >= lesser(s.renewals_from[t, n], s.guard_until[t, n]))
     s.kept[t, n] = True
 

@@ -52,7 +52,8 @@ SAMPLE_SLACK = 400  # clock_offset::at leaves out the drift of 800 ms, at a fact
 SKEW = Real("skew")  # The most by which the clocks of two servers differ, former servers included.
 
 # No fence is further ahead of the lowest of the servers' clocks than LEAD. No new fence is as far
-# as LAG behind what that clock showed when its acquires were written.
+# as LAG behind what that clock showed when its acquires were written. LAG is the longest attempt
+# with the drift of both bounds, the tolerance for a hint, the slack of a sample, and rounding.
 LEAD = SKEW + SAMPLE_SLACK
 LAG = ATTEMPT_LIMIT * (1 + 2 * DRIFT_FACTOR) + HINT_TOLERANCE + SAMPLE_SLACK + 2
 

@@ -111,7 +111,7 @@ def of_exclusion(s: State) -> dict[str, Term]:
         # While a rival has the node's vote, neither a file nor a command can bring a kept key back.
         "files": every(lambda t, n: And(
             s.expiry[t, n] <= s.saved_expiry[t, n], s.saved_expiry[t, n] >= 0,
-            Or(is_over(t), And(
+            Or(is_over(t), Not(relies_on_kept(s, t, n)), And(
                 s.saved_expiry[t, n] <= s.server_clock[n] + s.longest_ttl[t] + 1,
                 Or(s.saved_expiry[t, n] <= greater(s.server_clock[n], s.expiry[t, n]),
                    guard_lasts(n, latest(s.server_clock[n], s.saved_expiry[t, n]),

@@ -40,6 +40,9 @@ HYPOTHESES = {
                "drift_factor near 0 is their guard time shorter, by at most 2 ms."),
     "assume_new_server_starts_later": Source(
         reason="Event 4 of the promise includes no other replacement."),
+    "assume_no_expired_key_returns": Source(
+        reason="The runbook sets a clock back only while its server is stopped. Without a complete "
+               "INFO, that server loses its files, or stays stopped for the size of the step."),
     "assume_only_releases_delete": Source(
         ("No server evicts keys", "No other program changes", "Nobody releases a live holder's")),
     "assume_adopted_before_release": Source(("A token is adopted once",)),

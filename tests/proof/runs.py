@@ -100,6 +100,7 @@ COUNTEREXAMPLES = {
         "assume_durable_after_the_guard": "acquire a 12, restart 2, declare_durable 2, "
                                           "acquire b 23",
         "assume_new_server_starts_later": "acquire a 12, replace 2, acquire b 23",
+        "assume_no_expired_key_returns": KEPT.format("extend a 23", "restart 1, connect a 1"),
         "assume_only_releases_delete": f"acquire a 12, {DELETED}",
         "assume_adopted_before_release": "acquire a 12, detach a, give_up a, release a, adopt a c, "
                                          f"poll a 12, win a 12, {DELETED}",
