@@ -199,7 +199,7 @@ struct REDLOCK_API endpoint {
 /// within a URI as `%2C`, except between the hosts of a Sentinel group or a cluster.
 ///
 /// After several comma-separated `redis://` or `rediss://` URIs, a `# ` that only ASCII letters and
-/// spaces follow is a comment. In any other list, such words are hosts.
+/// spaces follow is a comment. In any other list, such words are hosts or an error.
 ///
 /// Throws: lock_error with `invalid_argument` for an empty, invalid or ambiguous entry. The message
 /// gives its position, and never contains a password.

@@ -83,6 +83,7 @@ TEST(a_node_list, has_no_comment_anywhere_else) {
                            {"redis://a:1,redis://b:2# \nc", "<a:1><b:2><c:6379>"},
                            {"redis://a:1,redis://b:2# redis://c:3", "<a:1><b:2><c:3>"}};
   for (const auto& [list, nodes] : table) EXPECT_EQ(parsed(list), nodes) << list;
+  EXPECT_NE(parsed("redis://a:1,redis://b:2?password=p# q").find("ambiguous"), std::string::npos);
   for (const char* list : {"redis://a:1,redis://b:2,# c", "redis://a:1,,redis://b:2# c"})
     EXPECT_NE(parsed(list).find("the host is missing"), std::string::npos) << list;
 }

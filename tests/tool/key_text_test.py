@@ -59,6 +59,8 @@ class AKey(unittest.TestCase):
                 said = self.assert_hidden(text, "run", *self.usual, "--tls-key", text, "job", "--",
                                           "true")
                 self.assertIn("looks like a key instead of a path", said)
+                self.assert_hidden(text, "nodes", "--node", text)
+                self.assert_hidden(text, "nodes", *self.usual, "--tls-name", text)
         pem = generate("ed25519")
         for option in options:
             for command in "nodes", "doctor", "list":

@@ -7,6 +7,7 @@
 #include "api/config/topology.h"
 #include "api/config/uri.h"
 #include "api/messages/connection_string_errors.h"
+#include "redlock/detail/key_text.h"
 #include "redlock/options.h"
 #include "util/text.h"
 #include "util/user_input.h"
@@ -62,6 +63,7 @@ void parse_credentials(endpoint& e, std::string_view& rest) {
 
 void check_host(std::string_view host, bool is_ipv6) {
   if (host.empty()) reject_uri("the host is missing");
+  if (detail::looks_like_key(host)) reject_uri("the host looks like a key");
   std::string_view allowed = "abcdefghijklmnopqrstuvwxyz0123456789.-_:%";
   if (!is_ipv6) allowed.remove_suffix(2);
   const std::size_t bad = util::lower_case(host).find_first_not_of(allowed);

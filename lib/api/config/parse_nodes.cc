@@ -213,7 +213,10 @@ bool is_plain_uri_list(std::string_view list) {
   } catch (const lock_error&) {
     return false;
   }
-  return count > 1 && nodes.size() == count && !util::trim_blanks(list).ends_with(',');
+  // After a password parameter, the rest could be a part of the password.
+  const std::string_view last = util::trim_blanks(list.substr(list.rfind(',') + 1));
+  return count > 1 && nodes.size() == count && !last.empty() &&
+         !detail::has_password_parameter(last);
 }
 
 // systemd joins a comment in an EnvironmentFile to the value before it. Its words would be taken
