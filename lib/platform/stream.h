@@ -50,8 +50,8 @@ struct route_request {
   endpoint to;
   login_source credentials = {};
   tls_options tls = {};
-  std::shared_ptr<last_read<uv::tls_files>> last_tls =
-      {};  // if set, the lookup uses and updates it
+  // If set, the lookup uses and updates it.
+  std::shared_ptr<last_read<uv::tls_files>> last_tls = {};
   // Without tls.server_name, the certificate must have one of these. Default: the host.
   std::vector<std::string> server_names = {};
   bool needs_addresses = true;

@@ -216,7 +216,11 @@ class TheManual(unittest.TestCase):
                 server.set_user(user, [other for other in rules if other != rule])
                 said = self.sh("redlock doctor", nodes_for("locker"), None)
                 fixes = re.findall(rf"-> (redis-cli .*{server.port} ACL SETUSER .*)", said)
-                self.assertIn(rule, shlex.split(" ".join(fixes)), said)
+                if rule == "~redlock:*":  # With a wrong prefix, that command would be unsafe.
+                    self.assertIn(f"use all keys that match {rule}", said)
+                    self.assertNotIn(rule, shlex.split(" ".join(fixes)), said)
+                else:
+                    self.assertIn(rule, shlex.split(" ".join(fixes)), said)
 
     def test_few_rights_cause_few_denials(self) -> None:
         transactions = ("+watch", "+unwatch", "+multi", "+exec")

@@ -70,8 +70,12 @@ class sentinels : public scripted_world {
 TEST_F(sentinels, that_are_reset_still_confirm_the_master_for_a_running_client_only) {
   reset();
   EXPECT_EQ(later_try(), "granted");
+  ask_master();
+  reset();
   start(three_);
   EXPECT_TRUE(mentions(later_try(), "has not identified that server"));
+  pass(11'000 * ms);  // A Sentinel that can reach its master would have had another INFO by now.
+  EXPECT_TRUE(mentions(later_try(), "but a Sentinel does not"));
 }
 
 TEST_F(sentinels, that_are_reset_right_after_a_regular_info_still_confirm_it) {
