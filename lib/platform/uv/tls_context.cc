@@ -76,7 +76,7 @@ std::shared_ptr<context> context_for(tls_files files) {
   const std::lock_guard lock(all->mutex);
   std::erase_if(all->contexts, [](const auto& one) { return one.expired(); });
   for (const auto& one : all->contexts) {
-    const std::shared_ptr<context> known = one.lock();
+    std::shared_ptr<context> known = one.lock();
     if (known != nullptr && known->files == files) return known;
   }
   if (is_exiting()) throw std::runtime_error("the process is exiting");
