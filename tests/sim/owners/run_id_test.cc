@@ -73,8 +73,9 @@ TEST_F(sentinels, that_are_reset_still_confirm_the_master_for_a_running_client_o
   ask_master();
   reset();
   start(three_);
-  EXPECT_TRUE(mentions(later_try(), "has not identified that server"));
-  pass(11'000 * ms);  // A Sentinel that can reach its master would have had another INFO by now.
+  pass(5'000 * ms);
+  EXPECT_TRUE(mentions(try_lock(), "has not identified that server"));
+  // A Sentinel that can reach its master has another INFO within 10 s.
   EXPECT_TRUE(mentions(later_try(), "but a Sentinel does not"));
 }
 
