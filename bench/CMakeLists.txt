@@ -8,11 +8,12 @@ endif()
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(libuv REQUIRED IMPORTED_TARGET libuv>=1.42)
 
-# The programs of bench/counts and bench/report. They do without the tests' fixture, whose
-# unoptimized templates the linker could choose.
+# The programs of bench/counts, bench/fleet and bench/report. They do without the tests' fixture,
+# whose unoptimized templates the linker could choose.
 add_executable(bench_counts EXCLUDE_FROM_ALL bench_counts.cc)
+add_executable(bench_fleet EXCLUDE_FROM_ALL bench_fleet.cc)
 add_executable(bench_times EXCLUDE_FROM_ALL bench_times.cc redlock_client.cc)
-foreach(name bench_counts bench_times)
+foreach(name bench_counts bench_fleet bench_times)
   add_dependencies(slow ${name})
   target_include_directories(${name} PRIVATE ${PROJECT_SOURCE_DIR})
   target_link_libraries(${name} PRIVATE redlock::redlock redlock_flags PkgConfig::libuv)
