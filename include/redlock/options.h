@@ -286,14 +286,16 @@ struct options {
   /// The time allowed for connecting to a node and setting the connection up.
   ///
   /// It restarts after a lookup of a name, credentials or certificates, and for each script that
-  /// the node has to load. Range: 1 ms to 1 h.
+  /// the node has to load. A node that has just answered late gets twice that lateness instead, up
+  /// to 60 s, unless a renewal has failed. Range: 1 ms to 1 h.
   nanoseconds connect_timeout = std::chrono::seconds{1};
 
   /// The silence after which a node with pending commands counts as down.
   ///
   /// The client then makes a new connection. Leases are renewed over the old one until the new one
   /// works, and the old one stays if it answers first. `node_timeout` applies instead if it is
-  /// longer. Range: 1 ms to 1 h.
+  /// longer. For a node that has just answered late, the new connection starts later, as described
+  /// for `connect_timeout`. Range: 1 ms to 1 h.
   nanoseconds hung_timeout = std::chrono::seconds{1};
 
   /// How much faster any clock of a server or client may run than any other.

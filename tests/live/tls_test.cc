@@ -67,6 +67,18 @@ TEST(nodes_with_tls, give_locks_and_call_those_who_wait) {
   for (const node_status& n : other.nodes()) EXPECT_EQ(n.last_error, "") << n.node;
 }
 
+// The late end of an abandoned TLS handshake is the only sign that this server is alive (A8).
+TEST(nodes_with_tls, are_reached_although_each_handshake_outlasts_connect_timeout) {
+  const authority a;
+  redis_server server(with(a, a.issue("server", here)));
+  proxy slow(server.tls_port());
+  slow.delay(direction::replies, 300ms);
+  options o = to({"rediss://" + slow.name()}, {.ca_file = a.file()});
+  o.connect_timeout = 200ms;
+  lock_manager locks(o);
+  EXPECT_TRUE(succeeded(locks.acquire("r", {.wait = 60s})));
+}
+
 // More than a socket takes at once, in many records.
 TEST(nodes_with_tls, take_many_commands_at_once) {
   const authority a;

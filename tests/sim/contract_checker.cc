@@ -468,11 +468,12 @@ bool contract_checker::is_true(const public_call& call, std::size_t key, const s
   });
 }
 
-// Returns when the manager last had a failed or wrong lookup, or a closed or hung connection, on
-// this path. Returns -1 if it never had.
+// Returns when the manager last had a failed or wrong lookup, a set-up that timed out, or a closed
+// or hung connection, on this path. Returns -1 if it never had.
 real contract_checker::last_failure(std::size_t manager_index, const path& over) const {
   // A connection is hung after this much silence (D5). The 1 % less allows for a fast client clock.
   const ns hung = std::max(options_.hung_timeout, options_.node_timeout).count() * 99 / 100;
+  const ns set_up = options_.connect_timeout.count() * 99 / 100;
   real failed_at = std::min(over.misled_until, run_.now());
   // A name with the prefix "service." stands for a whole Sentinel group.
   for (const char* const prefix : {"", "service."}) {
@@ -483,6 +484,8 @@ real contract_checker::last_failure(std::size_t manager_index, const path& over)
     if (one->manager() != manager_index) continue;
     failed_at =
         std::max({failed_at, one->last_silent_for(hung), one->is_open() ? -1 : one->ended_at()});
+    if (const real since = one->set_up_pending_since(); since <= run_.now() - set_up)
+      failed_at = std::max(failed_at, since + set_up);
   }
   return failed_at;
 }
@@ -513,7 +516,7 @@ bool contract_checker::was_unreachable(const public_call& call, std::size_t key,
   // then, the handshake may still be loading scripts.
   const auto working = std::ranges::count_if(over.links, [&](const auto& one) {
     return one->manager() == first.manager && one->is_open() &&
-           one->carries_locks() == needs_locks &&
+           one->carries_locks() == needs_locks && one->set_up_pending_since() == no_time &&
            one->set_up_at() < host_.run_time_before(since, options_.connect_timeout.count());
   });
   // A standalone server that is listed twice has a connection for each entry.

@@ -31,10 +31,12 @@ bool is_for_idle_marker(testing::command_words words) {
   return key.find('{') != key.npos && std::ranges::none_of(lock_keys, is_in_lane_of);
 }
 
+bool loads_script(std::string_view commands) { return commands.find("\r\nSCRIPT\r\n") < 16; }
+
 // Returns when a busy server next reads its connections. Each server has its own offset, so that
 // the servers do not all read at the same time.
 real next_read(const server& s, real now) {
-  if (s.cycle == 0) return now;
+  if (s.cycle == 0) return s.accepts.next_read(now);
   const ns phase = s.cycle * s.id * 3 / 7;
   return (now + phase + s.cycle - 1) / s.cycle * s.cycle - phase;
 }
@@ -82,15 +84,25 @@ real link::last_silent_for(ns span) const noexcept {
   return last;
 }
 
+real link::set_up_pending_since() const noexcept {
+  const bool is_pending =
+      set_up_at_ > run_.now() || (!in_transit_.empty() && loads_script(in_transit_.front()));
+  return is_open_ && has_sent_ && is_pending ? answered_at_ : no_time;
+}
+
 void link::finish_connecting() {
   if (!is_open_) return;
   const real unblocked = std::max(path_.blocked_out, path_.blocked_back);
   if (unblocked > run_.now()) return run_.at(unblocked, [this] { finish_connecting(); });
   if (std::max(path_.to.down, path_.to.refuses) > run_.now())
     return port_->broken("cannot connect: Connection refused");
+  accept_queue& queue = path_.to.accepts;
+  if (queue.is_full(run_.now()))
+    return run_.at(run_.now() + 1'000 * ms, [this] { finish_connecting(); });
   // A paused or busy server accepts the connection late, and first reads its older connections.
   const real accepted = std::max(path_.to.stopped, next_read(path_.to, run_.now()));
-  if (accepted > run_.now()) readable_at_ = accepted + ms;
+  const real set_up = std::max(accepted, queue.add(std::max(run_.now(), path_.to.stopped)));
+  if (set_up > run_.now()) readable_at_ = set_up + ms;
   port_->connected();
 }
 
@@ -158,7 +170,7 @@ void link::deliver_next() {
                                    next_read(path_.to, run_.now())});
   if (unblocked > run_.now()) return run_.at(unblocked, [this] { deliver_next(); });
   std::string replies = execute(in_transit_.front());
-  const bool is_setup = set_up_at_ == no_time || in_transit_.front().find("\r\nSCRIPT\r\n") < 16;
+  const bool is_setup = set_up_at_ == no_time || loads_script(in_transit_.front());
   in_transit_.pop_front();
   if (path_.has_records && path_.to.cycle != 0) readable_at_ = run_.now() + 1;
   if (run_.strikes(fault::cut_reply, run_.profile.cut_reply)) return sever();
@@ -211,7 +223,7 @@ void link::reply(std::string bytes, bool completes_answer) {
     const ns silence = unanswered_ == 0 ? 0 : run_.now() - silent_since_;
     while (!silences_.empty() && silences_.back().second <= silence) silences_.pop_back();
     silences_.emplace_back(run_.now(), silence);
-    if (completes_answer) --unanswered_;
+    if (completes_answer) --unanswered_, answered_at_ = run_.now();
     has_answered_ = true;
     silent_since_ = run_.now();
     port_->receive(std::move(bytes));

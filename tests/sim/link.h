@@ -73,6 +73,9 @@ class link final : public testing::transport, private testing::memory_node::peer
   // Returns when the reply to the handshake or to the last script upload arrives. Returns no_time
   // if the server has not run the handshake yet.
   [[nodiscard]] real set_up_at() const noexcept { return set_up_at_; }
+  // Returns since when the set-up has been waiting for a reply, or no_time if it is not. A client
+  // may keep such a connection open after it has given up on it (A8).
+  [[nodiscard]] real set_up_pending_since() const noexcept;
 
  private:
   void finish_connecting();
@@ -101,6 +104,7 @@ class link final : public testing::transport, private testing::memory_node::peer
   std::size_t known_scripts_ = 0;  // How many scripts the client has probed the server for.
   real last_request_ = 0, last_reply_ = 0;  // When the latest command and the latest reply arrive.
   std::size_t unanswered_ = 0;  // The number of pieces whose replies have not reached the client.
+  real answered_at_ = opened_;  // When the last piece was answered in full, if any was.
   real silent_since_ = 0;
   // The end and length of past silences, for last_silent_for(). A silence is dropped once a later
   // one has lasted as long.

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "protocol/batch.h"
+#include "sim/accept_queue.h"
 #include "sim/run_state.h"
 #include "sim/stored_lock.h"
 #include "testing/memory_node.h"
@@ -111,6 +112,7 @@ class server {
   // If not 0, the server reads its connections only at this interval, as if other clients kept it
   // busy.
   ns cycle = 0;
+  accept_queue accepts;
   // When the server last forgot keys, and when its clock last stepped. Only faults that a guard can
   // detect are recorded here.
   real forgot = no_time, stepped = no_time;

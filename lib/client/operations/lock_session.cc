@@ -143,6 +143,7 @@ void lock_session::on_new_state(core::lock_operation::state before, core::time_p
   if (config_->mode == core::lock_mode::shared) {
     wait_coordinator::invite_readers(wait_context());
   }
+  if (was_held) set_at_risk(false);
   if (is_lost()) services_.lost.insert(base());
   if (before == core::lock_operation::state::lost) services_.lost.erase(base());
   if (is_over() && stage_ == stage::active) {
@@ -466,9 +467,16 @@ void lock_session::notify(core::event e, core::time_point now) noexcept {
   }
   if (e == core::event::released || e == core::event::unconfirmed)
     coordinator_.note_others(wait_context());
+  if (e == core::event::renewed || e == core::event::renew_failed)
+    set_at_risk(e == core::event::renew_failed && is_held());
   const auto next = notifier_.notify(e, op_, [this](errc code) { return failure_for(code); });
   if (next == lease_notifier::follow_up::stop_signalled) stop_signalled(now);
   if (next == lease_notifier::follow_up::holder_saw_expiry) lose(now);
+}
+
+void lock_session::set_at_risk(bool is_at_risk) noexcept {
+  if (std::exchange(is_at_risk_, is_at_risk) != is_at_risk)
+    services_.loop.count_leases_at_risk(is_at_risk ? 1 : -1);
 }
 
 failure lock_session::why_waiting() const {

@@ -267,11 +267,11 @@ void master_link::on_hung(core::time_point now) noexcept {
   record({.message = has_hung, .trouble = node_trouble::silent});
   queues_.is_silent = true;
   pool_.apply(servers_.on_hung(id_), now);
-  if (is_hung()) connector_.replace(now);
+  if (is_hung()) connector_.replace_hung(now);
 }
 
 void master_link::resume(core::time_point now) noexcept {
-  connector_.stop_replacing();
+  connector_.keep_hung(now);
   is_up_ = true;
   troubles_.set({trouble_scope::connection});
   pipeline_.resume(now);
@@ -426,7 +426,7 @@ void master_link::on_script_reply(const request& to, const protocol::node_reply&
 
 bool master_link::on_clock(const std::optional<core::clock_sample>& sample,
                            core::time_point now) noexcept {
-  if (!sample) servers_.on_no_clock(id_);
+  sample ? connector_.on_answer(sample->sent, now) : servers_.on_no_clock(id_);
   // A timely reply to TIME ends the node's silence, so that the node can be a lead again (A6). A
   // reply to a script does the same, but an idle client sends no scripts.
   if (queues_.is_silent && sample && now - sample->sent < pipeline_.suspicion_time())

@@ -160,8 +160,8 @@ void witness_link::on_report(protocol::topology_report report, core::time_point 
   if (const char* const why = group_.on_report(*this, std::move(report), now)) {
     return fail({why}, now);
   }
+  is_hung() ? connector_.keep_hung(now) : connector_.on_answer(sent, now);
   if (!connector_.has_connection()) connector_.use_new_connection(now);
-  if (is_hung()) connector_.stop_replacing();
   // Choose where to reconnect if this connection breaks. A link that may change its witness returns
   // to the current address, since the host name's first address may lead to a useless witness.
   if (!connector_.is_trying()) {
@@ -218,7 +218,7 @@ void witness_link::on_time(core::time_point now) noexcept {
   const protocol::connect_error why{.message = "its reply is overdue",
                                     .trouble = protocol::node_trouble::silent};
   report_failure(why, now);
-  connector_.replace(now);
+  connector_.replace_hung(now);
 }
 
 // If a healthy connection breaks, the link reconnects without reporting a failure. The witness

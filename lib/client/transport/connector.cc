@@ -1,5 +1,7 @@
 #include "client/transport/connector.h"
 
+#include <hiredis/hiredis.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -25,12 +27,15 @@ void connector::start(platform::route_request to, core::time_point now) noexcept
   target_ = std::move(to);
   ++starts_;
   host_.clear();
+  patience_ = {};
   backoff_.reset();
   connect(now);
 }
 
 void connector::back_off(core::time_point now) noexcept {
   if (is_healthy(now)) backoff_.reset();
+  // The slow server may be gone, and calls wait for the outcome of the first reconnect (A7).
+  if (has_connection()) patience_ = {};
   close_connection();
   retry_later(now);
 }
@@ -47,9 +52,19 @@ void connector::close_connection() noexcept {
 
 void connector::replace(core::time_point now) noexcept {
   core::check(has_connection());
-  if (state_ != state::idle) return;
+  if (state_ != state::idle || is_patient(std::max(silent_since_, waiting_since_), now)) return;
   if (is_healthy(now)) backoff_.reset();
   connect(now);
+}
+
+void connector::replace_hung(core::time_point now) noexcept {
+  silent_since_ = now - settings_.hung_timeout;
+  if (state_ == state::idle) on_time(now);
+}
+
+void connector::keep_hung(core::time_point now) noexcept {
+  stop_replacing();
+  patience_.on_late_answer(silent_since_, now);
 }
 
 void connector::retry_later(core::time_point now) noexcept {
@@ -62,11 +77,12 @@ void connector::stop_replacing() noexcept {
   state_ = state::idle;
   loop_.timers().clear(*this);
   new_connection().close();
+  close_straggler();
 }
 
 void connector::use_new_connection(core::time_point now) noexcept {
   core::check(state_ == state::setting_up);
-  in_use_ = 1 - in_use_;
+  std::swap(in_use_, new_);
   // The earlier connection now has the role of the new one, so this closes it.
   stop_replacing();
   used_since_ = now;
@@ -144,6 +160,7 @@ void connector::order_addresses() noexcept {
 
 void connector::try_next_address(core::time_point now) noexcept {
   state_ = state::connecting;
+  waiting_since_ = now;
   std::string why = "no address to connect to";
   while (next_address_ < route_.addresses.size()) {
     // Each address gets a share of the time, so that one that never answers cannot use all of it.
@@ -182,6 +199,7 @@ void connector::look_up_again(std::function<void(const platform::route&)> then) 
 void connector::on_connected(core::time_point now) noexcept {
   state_ = state::setting_up;
   has_reply_ = false;
+  waiting_since_ = now;
   // If a pause of the client has used up the time, the handshake gets a new connect_timeout (A4).
   loop_.set_timeout(*this, now < deadline_ ? deadline_ : now + settings_.connect_timeout);
   listener_.on_connected(now);
@@ -205,6 +223,11 @@ void connector::on_new_broken(protocol::connect_error why, core::time_point now)
 
 void connector::end::on_reply(const redisReply& reply, core::time_point now) noexcept {
   if (is_in_use()) return owner.listener_.on_reply(reply, now);
+  if (!is_new()) {
+    // An error on the straggler may come from a proxy whose server is gone.
+    return reply.type == REDIS_REPLY_ERROR ? owner.close_straggler()
+                                           : owner.on_straggler_answer(now);
+  }
   owner.has_reply_ = true;
   owner.listener_.on_setup_reply(reply, now);
 }
@@ -215,21 +238,68 @@ void connector::end::on_event_end(core::time_point /*now*/) noexcept {
 
 void connector::end::on_broken(protocol::connect_error why, core::time_point now) noexcept {
   if (is_in_use()) return owner.listener_.on_broken(std::move(why), now);
-  owner.on_new_broken(std::move(why), now);
+  is_new() ? owner.on_new_broken(std::move(why), now) : owner.close_straggler();
 }
+
+// ---- A slow server (A8) ----
+
+// A lease at risk may need a new connection, and cannot wait to find out.
+bool connector::is_patient(core::time_point since, core::time_point now) const noexcept {
+  return now < since + patience_.length() && !loop_.has_lease_at_risk();
+}
+
+// Puts the timer off while the connector is patient.
+bool connector::waits_longer(core::time_point since, core::time_point now) noexcept {
+  constexpr core::milliseconds check_leases_every{100};
+  if (!is_patient(since, now)) return false;
+  loop_.set_timeout(*this, std::min(since + patience_.length(), now + check_leases_every));
+  return true;
+}
+
+// The straggler is an early set-up, which is near the front of the server's queue. The very first
+// may already be past that queue, and Redis 7.0 then serves it only after 1,000 newer ones, so the
+// second replaces it. The straggler is also replaced now and then, since its route may be dead.
+void connector::keep_as_straggler() noexcept {
+  constexpr std::uint32_t replaced_every = 60;
+  if (timeouts_++ % replaced_every >= 2) return;
+  std::swap(new_, straggler_);
+  straggler_since_ = waiting_since_;
+}
+
+void connector::close_straggler() noexcept {
+  ends_[straggler_].link.close();
+  timeouts_ = 0;
+}
+
+void connector::on_straggler_answer(core::time_point now) noexcept {
+  close_straggler();
+  patience_.on_late_answer(straggler_since_, now);
+}
+
+// ---- Timeouts ----
 
 void connector::on_time(core::time_point now) noexcept {
   switch (state_) {
-    case state::idle:
+    case state::idle:  // The connection in use is hung.
+      if (!waits_longer(std::max(silent_since_, waiting_since_), now)) replace(now);
       break;
     case state::resolving:
       listener_.on_setup_failed(
           {.message = why_slow(*target_.progress), .trouble = trouble_in(*target_.progress)}, now);
       break;
-    case state::connecting:
-      on_new_broken(new_connection().why_not_connected(), now);
+    case state::connecting: {
+      protocol::connect_error why = new_connection().why_not_connected();
+      // A connection that has not even been accepted costs the server nothing.
+      if (why.trouble == protocol::node_trouble::tls) {
+        if (waits_longer(waiting_since_, now)) break;
+        keep_as_straggler();
+      }
+      on_new_broken(std::move(why), now);
       break;
+    }
     case state::setting_up:
+      if (waits_longer(waiting_since_, now)) break;
+      keep_as_straggler();
       listener_.on_setup_failed(
           {.message = "no reply within " + detail::bare_option("connect_timeout").text(),
            .trouble = protocol::node_trouble::silent},

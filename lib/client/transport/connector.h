@@ -2,8 +2,9 @@
 // reconnects after a pause. Its listener speaks the protocol, and decides when a connection has
 // failed.
 //
-// The connector has up to two connections: the one in use, and a new one that is being set up to
-// replace it. The states describe the new one.
+// The connector has the connection in use, and a new one that is being set up to replace it. The
+// states describe the new one. A set-up that has timed out may stay open as a third connection, the
+// straggler. It carries no further command, and only shows whether the server is slow or gone (A8).
 //
 //     start(), replace()    address known                              use_new_connection()
 //   idle ───────────► resolving ────────► connecting ────────► setting_up ──────────────────► idle
@@ -21,6 +22,7 @@
 #include "client/loop_context.h"
 #include "client/settings.h"
 #include "client/transport/connection.h"
+#include "client/transport/patience.h"
 #include "core/waiting/backoff.h"
 
 namespace redlock::client {
@@ -97,9 +99,13 @@ class connector final : private timer {
 
   // ---- The new connection. Only use_new_connection() affects the one in use. ----
 
-  // Starts a new connection, unless one is being set up or planned. The listener may be called
-  // before this returns. REQUIRES: has_connection().
+  // Starts a new connection, unless one is being set up or planned, or a slow server has just had
+  // one (A8). The listener may be called before this returns. REQUIRES: has_connection().
   void replace(core::time_point now) noexcept;
+  // Like replace(), for a connection that has been silent for hung_timeout. A slow server gets more
+  // time first. Call keep_hung() if that connection answers after all.
+  void replace_hung(core::time_point now) noexcept;
+  void keep_hung(core::time_point now) noexcept;
   // retry_later() and stop_replacing() close the new connection. retry_later() then starts another
   // one after a pause.
   void retry_later(core::time_point now) noexcept;
@@ -113,11 +119,12 @@ class connector final : private timer {
                                    core::time_point now) noexcept;
   // Gives the set-up a new connect_timeout.
   void extend_setup(core::time_point now) noexcept {
+    waiting_since_ = now;
     loop_.set_timeout(*this, now + settings_.connect_timeout);
   }
   // Ends the set-up. The new connection becomes the one in use, and any earlier one is closed.
   void use_new_connection(core::time_point now) noexcept;
-  [[nodiscard]] client::connection& new_connection() noexcept { return ends_[1 - in_use_].link; }
+  [[nodiscard]] client::connection& new_connection() noexcept { return ends_[new_].link; }
   // True while a new connection is being looked up, made or set up.
   [[nodiscard]] bool is_trying() const noexcept {
     return state_ != state::idle && state_ != state::backing_off;
@@ -135,6 +142,10 @@ class connector final : private timer {
   // Returns the connection in use. This is a different object after each use_new_connection().
   [[nodiscard]] client::connection& connection() noexcept { return ends_[in_use_].link; }
   void close_connection() noexcept;
+  // The server has answered a health check or a poll that was sent at `sent`.
+  void on_answer(core::time_point sent, core::time_point now) noexcept {
+    if (now - sent < settings_.hung_timeout) patience_.on_timely_answer(sent);
+  }
   // True if the connection in use has worked well, so that a reconnect will probably work too. This
   // holds if the back-off has counted no failure since its last reset, or if the connection has
   // lasted for the longest back-off pause (1 s). The back-off keeps growing for a server that
@@ -156,13 +167,16 @@ class connector final : private timer {
  private:
   enum class state : std::uint8_t { idle, resolving, connecting, setting_up, backing_off };
 
-  // One of the connector's two connections. It forwards its events to different handlers, depending
-  // on whether it is the connection in use or the new connection.
+  // One of the connector's connections. It forwards its events to different handlers, depending on
+  // whether it is the connection in use, the new connection or the straggler.
   struct end final : client::connection::listener {
     explicit end(connector& of) : owner(of), link(of.loop_.event_loop(), *this) {}
     [[nodiscard]] bool is_in_use() const noexcept { return this == &owner.ends_[owner.in_use_]; }
+    [[nodiscard]] bool is_new() const noexcept { return this == &owner.ends_[owner.new_]; }
 
-    void on_connected(core::time_point now) noexcept override { owner.on_connected(now); }
+    void on_connected(core::time_point now) noexcept override {
+      is_new() ? owner.on_connected(now) : owner.on_straggler_answer(now);
+    }
     void on_reply(const redisReply& reply, core::time_point now) noexcept override;
     void on_event_end(core::time_point now) noexcept override;
     void on_broken(protocol::connect_error why, core::time_point now) noexcept override;
@@ -178,6 +192,11 @@ class connector final : private timer {
   void on_no_address_left(protocol::connect_error why, core::time_point now) noexcept;
   void on_connected(core::time_point now) noexcept;
   void on_new_broken(protocol::connect_error why, core::time_point now) noexcept;
+  [[nodiscard]] bool is_patient(core::time_point since, core::time_point now) const noexcept;
+  [[nodiscard]] bool waits_longer(core::time_point since, core::time_point now) noexcept;
+  void keep_as_straggler() noexcept;
+  void close_straggler() noexcept;
+  void on_straggler_answer(core::time_point now) noexcept;
   void on_time(core::time_point now) noexcept override;
 
   loop_context& loop_;
@@ -188,8 +207,11 @@ class connector final : private timer {
   std::uint64_t starts_ = 0;
   first_address first_address_ = first_address::as_resolved;
   reconnect_backoff backoff_;
-  std::array<end, 2> ends_{end(*this), end(*this)};
-  std::size_t in_use_ = 0;  // The index in ends_ of the connection in use.
+  patience patience_;
+  std::array<end, 3> ends_{end(*this), end(*this), end(*this)};
+  std::size_t in_use_ = 0, new_ = 1, straggler_ = 2;  // The index in ends_ of each connection.
+  core::time_point straggler_since_{};  // Since when the straggler has been waiting for an answer.
+  std::uint32_t timeouts_ = 0;          // Of accepted set-ups, since there was last no straggler.
 
   // ---- The new connection ----
 
@@ -200,11 +222,13 @@ class connector final : private timer {
   std::size_t next_address_ = 0;  // The index in route_ of the address to try next.
   // The error from the first address in route_ at which a server answered.
   std::optional<protocol::connect_error> first_error_;
-  core::time_point deadline_{};  // When connecting and the handshake must be over.
+  core::time_point deadline_{};       // When connecting and the handshake must be over.
+  core::time_point waiting_since_{};  // When the set-up last made progress.
 
   // ---- The connection in use ----
 
   core::time_point used_since_ = core::never;  // `never` if there is none.
+  core::time_point silent_since_{};            // The start of the silence that last made it hung.
   // Counts the connections, so that a name lookup is ignored if its connection has been replaced.
   std::uint64_t connections_ = 0;
   bool is_looking_up_again_ = false;

@@ -38,6 +38,7 @@ void wakeup_subscriber::listen(const platform::route_request& to, const std::any
   target_.needs_addresses = false;
   target_.progress = nullptr;
   address_ = address;
+  setup_time_ = settings_.connect_timeout;
   backoff_.reset();
   connect(now);
 }
@@ -58,7 +59,6 @@ void wakeup_subscriber::connect(core::time_point now) noexcept {
     // Use the result even if it arrives after the timeout, unless the subscriber has been stopped.
     if (state_ != state::asking && state_ != state::backing_off) return;
     const core::time_point later = loop_.now();
-    loop_.set_timeout(*this, later + settings_.connect_timeout);
     if (!found.error.empty()) return back_off(std::move(found.error), false, later);
     open(std::move(found), later);
   });
@@ -66,6 +66,7 @@ void wakeup_subscriber::connect(core::time_point now) noexcept {
 
 void wakeup_subscriber::open(platform::route found, core::time_point now) noexcept {
   state_ = state::connecting;
+  loop_.set_timeout(*this, now + setup_time_);
   who_ = std::move(found.login.who);
   file_fault_ = found.login.file_fault.empty() ? found.tls_file_fault : found.login.file_fault;
   std::string why = connection_.open(address_, found.tls);
@@ -127,6 +128,7 @@ void wakeup_subscriber::on_message(const redisReply& reply, core::time_point now
   if ((kind == "subscribe" || kind == "ssubscribe") && state_ == state::greeting) {
     state_ = state::listening;
     is_denied_ = false;
+    setup_time_ = settings_.connect_timeout;
     backoff_.reset();
     pinged_at_ = {};
     last_error_.clear();
@@ -158,6 +160,10 @@ void wakeup_subscriber::on_time(core::time_point now) noexcept {
   if (state_ == state::backing_off) {
     connect(now);
   } else if (state_ != state::listening) {
+    // A busy server also does the work of an abandoned set-up. Waiters poll meanwhile, so a longer
+    // timeout costs little, and needs no evidence that the server is slow.
+    if (state_ != state::asking)
+      setup_time_ = std::max(setup_time_, std::min(2 * setup_time_, patience::longest));
     back_off("the server did not answer in time", false, now);
   } else {
     ping(now);

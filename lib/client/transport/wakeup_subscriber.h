@@ -84,9 +84,10 @@ class wakeup_subscriber final : public timer, private connection::listener {
   std::string file_fault_;  // Why the connection being set up uses a file's earlier content.
   std::string last_error_;
   reconnect_backoff backoff_;
-  core::time_point pinged_at_{};  // When the last PING was sent.
-  bool is_denied_ = false;        // True if the server denied the last attempt to subscribe.
-  bool lacks_channel_ = false;    // True if a cluster node has refused or ended a subscription.
+  core::nanoseconds setup_time_{0};  // How long the next set-up may take (A8).
+  core::time_point pinged_at_{};     // When the last PING was sent.
+  bool is_denied_ = false;           // True if the server denied the last attempt to subscribe.
+  bool lacks_channel_ = false;       // True if a cluster node has refused or ended a subscription.
   bool asks_ = false;  // True while another thread is fetching the credentials and certificates.
   std::uint8_t greeted_ = 0;  // The number of replies to the commands of on_connected() so far.
   connection connection_;

@@ -77,7 +77,10 @@ class default_world {
     for (const path& p : machines.at(client).paths) p.sever_all();
   }
   void heal() {
-    for (server& s : nodes.servers()) s.lag = s.cycle = s.refuses = s.stopped = 0;
+    for (server& s : nodes.servers()) {
+      s.lag = s.cycle = s.refuses = s.stopped = 0;
+      s.accepts = {};
+    }
     for (machine& m : machines) m.lookups_fail_until = 0;
   }
   [[nodiscard]] std::size_t connections(std::size_t client = 0) const {

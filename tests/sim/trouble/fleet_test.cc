@@ -1,0 +1,193 @@
+// Tests that a fleet gets back to servers that need many connect_timeouts for all its connections,
+// and that a client still leaves a dead route in time (A8).
+
+#include <tuple>
+
+#include "sim/trouble/default_world.h"
+
+namespace redlock::sim {
+namespace {
+
+constexpr ns sec = 1'000 * ms;
+
+bool is_connected(const lock_manager& locks) {
+  return std::ranges::all_of(locks.nodes(), [](const node_status& n) {
+    return n.state == node_state::up && n.last_error.empty();
+  });
+}
+
+// Returns false if `condition` is still false after `limit`.
+template <class Condition>
+bool pass_until(default_world& world, ns limit, Condition condition) {
+  const real end = world.run.now() + limit;
+  while (!condition()) {
+    if (world.run.now() >= end) return false;
+    world.pass(50 * ms);
+  }
+  return true;
+}
+
+// The parameters are the topology, and the size of the servers' batches of new connections.
+class a_fleet : public ::testing::TestWithParam<std::tuple<deployment_kind, int>> {
+ protected:
+  // A server needs 3 s to accept one connection from each manager.
+  a_fleet() {
+    for (int i = 0; i < 12; ++i) fleet_.push_back(&world_.start_client());
+    world_.pass(3 * sec);
+    for (server& s : world_.nodes.servers()) s.accepts = {250 * ms, std::get<1>(GetParam())};
+  }
+
+  void cut_all() {
+    for (std::size_t i = 0; i < fleet_.size(); ++i) world_.cut(i);
+    world_.pass(100 * ms);
+  }
+
+  // Every connection counts, including those to witnesses and for wake-ups: the fleet is back only
+  // once it makes no new ones.
+  void expect_return() {
+    std::size_t made = 0;
+    real changed_at = 0;
+    EXPECT_TRUE(pass_until(world_, 300 * sec, [&] {
+      std::size_t count = 0;
+      for (std::size_t i = 0; i < fleet_.size(); ++i) count += world_.connections(i);
+      if (std::exchange(made, count) != count) changed_at = world_.run.now();
+      return world_.run.now() > changed_at + 3 * sec &&
+             std::ranges::all_of(fleet_, [](const auto* locks) { return is_connected(*locks); });
+    }));
+  }
+
+  default_world world_{std::get<0>(GetParam())};
+  std::vector<lock_manager*> fleet_;
+};
+
+TEST_P(a_fleet, is_back_after_losing_all_connections) {
+  cut_all();
+  expect_return();
+  EXPECT_EQ(outcome_of(fleet_[0]->acquire(lock_keys[0], {.wait = 2s})), "ok");
+}
+
+TEST_P(a_fleet, is_back_after_a_stall) {
+  for (server& s : world_.nodes.servers()) s.stopped = world_.run.now() + 3 * sec;
+  world_.pass(3 * sec);
+  expect_return();
+}
+
+TEST_P(a_fleet, gets_its_wake_ups_when_all_start_to_wait) {
+  const result<lease> held = fleet_[0]->acquire(lock_keys[0], {.ttl = 60s});
+  ASSERT_EQ(outcome_of(held), "ok");
+  for (std::size_t i = 1; i < fleet_.size(); ++i) {
+    fleet_[i]->acquire_async(lock_keys[0], {.wait = 1h}).then([](const result<lease>&) {});
+  }
+  world_.pass(2 * sec);
+  expect_return();
+  for (std::size_t i = 1; i < fleet_.size(); ++i) {
+    EXPECT_TRUE(std::ranges::any_of(world_.machines[i].paths, &path::has_subscriber)) << i;
+  }
+}
+
+INSTANTIATE_TEST_SUITE_P(on, a_fleet,
+                         ::testing::Combine(::testing::Values(deployment_kind::standalone,
+                                                              deployment_kind::one_group,
+                                                              deployment_kind::whole_cluster),
+                                            ::testing::Values(1, 30)));
+
+class a_dead_route : public on_each_topology {
+ protected:
+  void slow_down(ns lag, ns time) {
+    for (server& s : world_.nodes.servers()) s.lag = lag;
+    world_.pass(time);
+  }
+
+  // For this time, the servers accept connections and answer nothing. Only the connections that are
+  // made afterwards work.
+  void fall_silent_for(ns time) {
+    for (server& s : world_.nodes.servers()) s.stopped = world_.run.now() + time;
+    world_.pass(time - ms);
+    for (const path& p : world_.machines[0].paths) {
+      for (const auto& one : p.links) one->fall_silent(3'600 * sec);
+    }
+    world_.heal();
+  }
+
+  [[nodiscard]] bool is_left_within(ns limit) {
+    return pass_until(world_, limit, [this] { return is_connected(locks_); });
+  }
+
+  lock_manager& locks_ = world_.add_client();
+};
+
+// This is a connect_timeout, the longest back-off pause, and the time for the new connections.
+constexpr ns without_patience = 2'100 * ms;
+
+TEST_P(a_dead_route, is_left_at_once_if_it_was_never_slow) {
+  fall_silent_for(20 * sec);
+  EXPECT_TRUE(is_left_within(without_patience));
+}
+
+TEST_P(a_dead_route, is_left_at_once_if_it_has_answered_in_time_since_a_stall) {
+  for (server& s : world_.nodes.servers()) s.stopped = world_.run.now() + 20 * sec;
+  world_.pass(23 * sec);
+  fall_silent_for(3 * sec);
+  EXPECT_TRUE(is_left_within(without_patience));
+}
+
+TEST_P(a_dead_route, is_left_after_twice_its_last_lateness) {
+  slow_down(2'500 * ms, 10 * sec);
+  fall_silent_for(20 * sec);
+  EXPECT_TRUE(is_left_within(without_patience + 4 * sec));
+}
+
+TEST_P(a_dead_route, is_left_within_a_minute_however_late_it_was) {
+  const real end = world_.run.now() + 200 * sec;
+  for (server& s : world_.nodes.servers()) s.stopped = end;
+  world_.pass(200 * sec + 10 * ms);
+  fall_silent_for(3 * sec);
+  EXPECT_TRUE(is_left_within(without_patience + 59 * sec));
+}
+
+TEST_P(a_dead_route, has_at_most_three_connections_for_each_link) {
+  const auto open = [this] {
+    std::ptrdiff_t count = 0;
+    for (const path& p : world_.machines[0].paths) {
+      count += std::ranges::count_if(p.links, &link::is_open);
+    }
+    return count;
+  };
+  const std::ptrdiff_t healthy = open();
+  fall_silent_for(200 * sec);
+  EXPECT_LE(open(), 3 * healthy + 3);
+  world_.pass(5 * sec);
+  EXPECT_EQ(open(), healthy);
+}
+
+INSTANTIATE_TEST_SUITE_P(on, a_dead_route, ::testing::ValuesIn(all_deployments));
+
+using a_lease_at_risk = a_dead_route;
+
+TEST_P(a_lease_at_risk, ends_the_patience) {
+  const result<lease> held = locks_.acquire(lock_keys[0], {.ttl = 30s});
+  ASSERT_EQ(outcome_of(held), "ok");
+  for (server& s : world_.nodes.servers()) s.stopped = world_.run.now() + 15 * sec;
+  world_.pass(15 * sec + 10 * ms);
+  fall_silent_for(2 * sec);
+  world_.pass(40 * sec);
+  EXPECT_TRUE(held->held());
+}
+
+TEST_P(a_lease_at_risk, no_longer_counts_once_it_is_renewed_or_over) {
+  const result<lease> renewed = locks_.acquire(lock_keys[0], {.ttl = 60s});
+  result<lease> lost = locks_.acquire(lock_keys[1], {.ttl = 2s});
+  ASSERT_TRUE(renewed && lost);
+  for (server& s : world_.nodes.servers()) s.stopped = world_.run.now() + 25 * sec;
+  world_.pass(27 * sec);
+  ASSERT_TRUE(renewed->held() && !lost->held());
+  slow_down(1'500 * ms, 4 * sec);
+  const std::size_t made = world_.connections();
+  world_.pass(6 * sec);
+  EXPECT_EQ(world_.connections(), made);
+}
+
+INSTANTIATE_TEST_SUITE_P(on, a_lease_at_risk, ::testing::Values(deployment_kind::standalone));
+
+}  // namespace
+}  // namespace redlock::sim
