@@ -25,6 +25,7 @@
 #   plots       draws the results
 #   monitoring  runs tests/monitoring/run
 #   manifests   runs tests/docs/validate_deploy
+#   postgresql  runs tests/docs/postgresql_test.py
 #   fuzz        builds the fuzz targets
 #   coverage    measures line coverage
 #   mutants     runs tests/mutants/run
@@ -86,6 +87,7 @@ sets_of() {
       plots) echo gnuplot-nox python3-rich ;;
       monitoring) echo prometheus python3 gnuplot-nox ;;
       manifests) echo docker-compose etcd-server openssl python3 ;;
+      postgresql) sets_of server && echo postgresql python3-psycopg ;;
       test)
         sets_of server && echo openssl zsh python3 python3-yaml original-awk perl
         if has_valkey; then echo valkey-server; fi
@@ -157,7 +159,7 @@ install() {
   for package; do
     case $package in
       etcd-server) update-rc.d etcd disable >/dev/null 2>&1 || true ;;
-      *-server | prometheus) update-rc.d "$package" disable >/dev/null 2>&1 || true ;;
+      *-server | postgresql | prometheus) update-rc.d "$package" disable >/dev/null 2>&1 || true ;;
     esac
   done
   return $result
