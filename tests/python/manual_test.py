@@ -1,11 +1,15 @@
 """The examples of docs/python.md."""
 
+import contextlib
 import re
 import subprocess
 import sys
 
-from live import ask
-from rig import PATIENCE, ROOT, run, running
+import pytest
+import redlock_native
+from certificates import certify
+from live import ask, free_port
+from rig import PATIENCE, ROOT, is_refused, run, running
 
 EXAMPLES = re.findall(r"```python\n(.*?)```", (ROOT / "docs/python.md").read_text(), re.S)
 
@@ -24,6 +28,49 @@ def test_its_program_runs_and_campaigns_again_after_a_loss(tmp_path, servers):
         assert next(line for line in app.stdout if line.startswith("leading") and line > first)
     for port in servers.ports:
         ask(port, "DEL", "redlock:scheduler")
+
+
+def test_its_first_program_is_complete(name):
+    assert run(EXAMPLES[0], name).stdout.startswith("paying with fence")
+
+
+def test_its_lock_types_admit_and_refuse_what_it_says(locks, rival):
+    def admits(resource, **options):
+        return not is_refused(rival.lock(resource, wait=0, **options))
+
+    seen = []
+    probes = iter([
+        lambda: (admits("catalogue", shared=True), admits("catalogue")),
+        lambda: (admits("reports", permits=10), admits("reports", permits=9)),
+        lambda: (admits("account/8"), admits("account/7") or admits("account/9")),
+    ])
+    code = example("shared=True").replace("pass  #", "probe()  #")
+    exec(code, {"locks": locks, "probe": lambda: seen.append(next(probes)())})
+    assert seen == [(True, False)] * 3
+
+
+def test_its_manager_with_tls_logs_in_and_reports_a_wrong_password(tmp_path):
+    ca, client = tmp_path / "ca.pem", tmp_path / "client.pem"
+    key = certify(ca, alternatives=["IP:127.0.0.1"])
+    certify(client, "/CN=client").rename(tmp_path / "client.key")
+    ports = [free_port() for _ in range(3)]
+    code = example("def connect").replace("/etc/redlock", str(tmp_path))
+    code = code.replace("redis-{n}.internal:6380", "127.0.0.1:{ports[n - 1]}")
+    names = {"redlock_native": redlock_native, "ports": ports}
+    exec(code.replace('[n - 1]}"', '[n - 1]}?restart_guard=0"'), names)
+    with contextlib.ExitStack() as servers:
+        for port in ports:
+            command = f"""redis-server --port 0 --tls-port {port} --bind 127.0.0.1
+                --tls-cert-file {ca} --tls-key-file {key} --tls-ca-cert-file {client}
+                --user default off --user locker on >secret ~* &* +@all"""
+            server = servers.enter_context(running(command.split(), cwd=tmp_path))
+            assert any("Ready to accept" in line for line in server.stdout)
+        (tmp_path / "password").write_text("secret\n")
+        with names["connect"]() as manager, manager.lock("a", wait=PATIENCE) as lease:
+            assert lease.held
+        (tmp_path / "password").write_text("wrong\n")
+        with names["connect"]() as manager, pytest.raises(redlock_native.BadConfiguration):
+            manager.lock("a", wait=PATIENCE).acquire()
 
 
 def test_its_campaign_survives_a_bare_cancellation_but_can_be_cancelled(name):
