@@ -1,0 +1,69 @@
+#!/usr/bin/env python3
+"""Checks the pitfalls and the exit codes of docs/cli.md. Needs the masters of `redlock sandbox`."""
+
+import os
+import re
+import subprocess
+import tempfile
+import unittest
+from pathlib import Path
+
+from manual import DOCS, PATIENCE, Server, page
+
+PAGE = page("cli.md")
+SERVERS = Server.all_in(Path(os.environ["REDLOCK_SANDBOX"]))
+PATIENT_RUN = "redlock run --node-timeout 30s --connect-timeout 30s --ttl 1m"
+
+
+def wrong_and_right(word: str) -> tuple[str, str]:
+    """The two commands of the page's pitfall that has this word."""
+    pairs = re.findall(r"```sh\n# Wrong.*\n(.*)\n# Right.*\n(.*)\n```", PAGE)
+    (pair,) = (pair for pair in pairs if word in pair[0])
+    return pair
+
+
+class TheTool(unittest.TestCase):
+    def setUp(self) -> None:
+        self.programs = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        for name in ("kubectl", "migrate", "report", "publish"):
+            (self.programs / name).write_text(f'#!/bin/sh\necho {name} "$@"\n', encoding="utf-8")
+            (self.programs / name).chmod(0o755)
+
+    def sh(self, script: str) -> str:
+        """Returns all output of a script that must succeed. Its locks outlast a stalled machine."""
+        return subprocess.check_output(
+            ["sh", "-c", script.replace("redlock run", PATIENT_RUN)], stderr=subprocess.STDOUT,
+            env=os.environ | {"PATH": f"{self.programs}:{os.environ['PATH']}"},
+            stdin=subprocess.DEVNULL, text=True, timeout=PATIENCE)
+
+    def test_the_table_has_the_exit_codes_of_the_man_page(self) -> None:
+        man = (DOCS.parent / "tools/redlock/redlock.1").read_text(encoding="utf-8")
+        section = man.split(".SH EXIT STATUS")[1].split(".SH")[0]
+        codes = re.findall(r"^\.TP\n(\d+)", section, re.M)
+        self.assertIn("75", codes)
+        self.assertEqual(re.findall(r"^\| (\d+)", PAGE, re.M), codes)
+
+    def test_every_word_before_the_dashes_is_a_resource(self) -> None:
+        wrong, right = wrong_and_right("kubectl")
+        self.assertEqual(self.sh(wrong), "migrate\n")
+        self.assertEqual(self.sh(right), "kubectl exec db -- migrate\n")
+
+    def test_a_skipped_job_lets_the_shell_go_on_unless_both_commands_are_inside(self) -> None:
+        wrong, right = wrong_and_right("publish")
+        self.assertEqual(self.sh(right), "report\npublish\n")
+        self.sh("redlock run --once-per 10m nightly/report -- true")
+        self.assertRegex(self.sh(wrong), r"\A.*held by.*\npublish\n\Z")
+        self.assertRegex(self.sh(right), r"\A.*held by.*\n\Z")
+
+    def test_quiet_hides_the_warnings_about_nodes_except_lost_keys(self) -> None:
+        unguarded = os.environ["REDLOCK_NODES"].replace("durable=1", "restart_guard=0")
+        run = f"REDLOCK_NODES='{unguarded}' redlock run"
+        self.assertIn("restart_guard", self.sh(f"{run} loud -- sleep 1"))
+        self.assertEqual(self.sh(f"{run} --quiet silent -- sleep 1"), "")
+        delete = "; ".join(f"redis-cli -p {s.port} DEL redlock:lost >/dev/null" for s in SERVERS)
+        said = self.sh(f"redlock run --quiet lost -- sh -c 'sleep 1; {delete}'")
+        self.assertIn('lost the key of "lost"', said)
+
+
+if __name__ == "__main__":
+    unittest.main()
