@@ -15,8 +15,8 @@
 #
 # The AOF and the volumes are for clients that still have durable=1 in their URIs. Those trust an
 # empty node, so if you replace a volume, keep its pod down for the guard time, by default 62 s
-# (docs/runbook.md#replace-a-server-at-the-same-address). To change `replicas`, follow
-# docs/runbook.md#change-the-node-list.
+# (docs/procedures.md#replace-a-server-at-the-same-address). To change `replicas`, follow
+# docs/procedures.md#change-the-node-list.
 #
 # tests/docs/validate_deploy validates this file with a Kubernetes API server, and
 # tests/docs/deploy_test.py runs its server arguments and probes as plain processes. It has never
@@ -95,9 +95,9 @@ spec:
             # counts its restart guard from when it reaches the new pod, which a DNS cache can delay
             # by 30 s. Holders refill their locks meanwhile.
             #
-            # Use the guard time (docs/runbook.md#procedures) plus 33: 95 by default, and 120 with a
-            # drift factor of 0.2. If all clients set ttl_limit=10s, 45 is enough, or 48 with that
-            # factor. minReadySeconds cannot replace this, because drains ignore it.
+            # Use the guard time (docs/procedures.md#the-guard-time) plus 33: 95 by default, and 120
+            # with a drift factor of 0.2. If all clients set ttl_limit=10s, 45 is enough, or 48 with
+            # that factor. minReadySeconds cannot replace this, because drains ignore it.
             - name: READY_UPTIME
               value: "95"
           ports:

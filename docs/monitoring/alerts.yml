@@ -149,7 +149,7 @@ groups:
             Run `redlock nodes` to see the cause.
             restarted: check for a crash loop. promoted: check for repeated failovers.
             unverified: allow INFO. clock stepped: run chrony with maxslewrate 3000, and step a
-            clock only while its server is stopped, as the runbook describes.
+            clock only while its server is stopped, as docs/procedures.md describes.
 
       - alert: RedlockNodeUnsafe
         expr: >-

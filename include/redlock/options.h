@@ -148,7 +148,7 @@ struct REDLOCK_API endpoint {
   /// instead of 60 s. This client refuses a TTL above the smallest limit in its list.
   ///
   /// All clients must be of version 0.4.0 or later, and give the node the same limit.
-  /// docs/runbook.md says how to change it. Range: 0 (no limit), or 10 s to 60 s.
+  /// docs/procedures.md says how to change it. Range: 0 (no limit), or 10 s to 60 s.
   nanoseconds ttl_limit{0};
 
   /// If false, options::restart_guard is off for this node, which then has a warning.

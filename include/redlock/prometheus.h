@@ -35,7 +35,7 @@ namespace redlock {
 ///     exposer.RegisterCollectable(collector);
 ///
 /// Register only one collector for each page: prometheus-cpp does not merge the metrics of two, and
-/// the page would be invalid. docs/runbook.md lists the metrics, and has a dashboard and alert
+/// the page would be invalid. docs/monitoring.md lists the metrics, and has a dashboard and alert
 /// rules.
 ///
 /// Requires: the managers outlive the collector and every scrape, so create the exposer last.

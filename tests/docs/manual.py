@@ -1,6 +1,7 @@
 """Reads the manual's commands, and controls the servers of the sandbox that runs them."""
 
 import re
+import shlex
 import sys
 import textwrap
 from pathlib import Path
@@ -25,6 +26,15 @@ def blocks_of(name: str) -> dict[str, list[str]]:
         if blocks := re.findall(r"(?<=\n\n)(?: {4,}.*\n)+", "\n" + text):
             found[heading] = [textwrap.dedent(block) for block in blocks]
     return found
+
+
+def words_of(block: str) -> list[str]:
+    return shlex.split(block.replace("\\\n", " "))
+
+
+def rules_of(block: str) -> list[str]:
+    words = words_of(block)
+    return words[words.index("SETUSER") + 2 :]
 
 
 class Server(SandboxServer):

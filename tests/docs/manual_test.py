@@ -1,9 +1,9 @@
 #!/usr/bin/python3
 """manual_test.py REDLOCK standalone|sentinel|cluster [TEST…]: executes the manual in a sandbox.
 
-The commands of access.md, runbook.md and cli.md run as the users that those pages name, and may
-cause no entry in any ACL LOG, except for doctor's optional SENTINEL FLUSHCONFIG. The interpreter is
-the system's, because that one sees python3-yaml.
+The commands of access.md, runbook.md, procedures.md, sentinel-cluster.md and cli.md run as the
+users that those pages name, and may cause no entry in any ACL LOG, except for doctor's optional
+SENTINEL FLUSHCONFIG. The interpreter is the system's, because that one sees python3-yaml.
 """
 
 import os
@@ -18,7 +18,7 @@ import unittest
 from pathlib import Path
 
 import yaml
-from manual import PATIENCE, Server, blocks_of, page
+from manual import PATIENCE, Server, blocks_of, page, rules_of, words_of
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 from live import ask, wait_until
@@ -32,17 +32,7 @@ if "REDLOCK_SANDBOX" not in os.environ:
     os.execv(sys.argv[1], [sys.argv[1], "sandbox", *SANDBOXES[TOPOLOGY], "--", *sys.argv])
 
 ACCESS, RUNBOOK, CLI = map(blocks_of, ("access.md", "runbook.md", "cli.md"))
-
-
-def words_of(block: str) -> list[str]:
-    return shlex.split(block.replace("\\\n", " "))
-
-
-def rules_of(block: str) -> list[str]:
-    words = words_of(block)
-    return words[words.index("SETUSER") + 2 :]
-
-
+PROCEDURES, REPLICATED = map(blocks_of, ("procedures.md", "sentinel-cluster.md"))
 LOCKER = rules_of(ACCESS["ACL for clients"][0])
 WATCHER = rules_of(ACCESS["ACL for monitoring"][0])
 CLUSTER_RULES = words_of(ACCESS["Sentinel and Cluster"][0]) if TOPOLOGY == "cluster" else []
@@ -129,8 +119,9 @@ class TheManual(unittest.TestCase):
         wait_until(lambda: text in self.sh(status, nodes_for("watcher"), None), text)
 
     def test_every_block_has_a_test_here_or_in_procedures_test(self) -> None:
-        counts = [sum(map(len, blocks.values())) for blocks in (ACCESS, RUNBOOK, CLI)]
-        self.assertEqual(counts, [4, 13, 3])
+        # Two blocks of sentinel-cluster.md have none: a URI, and a demonstration in a sandbox.
+        pages = (ACCESS, RUNBOOK, PROCEDURES, REPLICATED, CLI)
+        self.assertEqual([sum(map(len, blocks.values())) for blocks in pages], [4, 4, 7, 4, 3])
 
     def test_a_stuck_lock_is_found_and_released(self) -> None:
         self.hold("nightly/report", "--fence")
@@ -150,8 +141,8 @@ class TheManual(unittest.TestCase):
         self.assertEqual(self.denials(), [("sentinel|flushconfig", 1)] * tries)
 
     def test_the_gates_pass(self) -> None:
-        self.sh(RUNBOOK["Restart or fail over the masters"][1], nodes_for("locker"))
-        for block in RUNBOOK["Change the node list"]:
+        self.sh(REPLICATED["Restart or fail over a master"][0], nodes_for("locker"))
+        for block in PROCEDURES["Change the node list"]:
             self.sh(block, nodes_for("locker"), NEW_LIST=nodes_for("locker"))
         self.assertEqual(self.denials(), [])
 
@@ -166,7 +157,7 @@ class TheManual(unittest.TestCase):
                 echo >restarts/{number}""")
         (self.scratch / "restarts").mkdir()
         self.program("ssh", 'exec "$1"')
-        block = RUNBOOK["Restart or fail over the masters"][0]
+        block = PROCEDURES["Restart or fail over the masters"][0]
         with subprocess.Popen(
             ["sh", "-ec", block], cwd=self.scratch, env=self.environment(nodes_for("locker"))
         ) as procedure:
@@ -178,7 +169,7 @@ class TheManual(unittest.TestCase):
         self.assertEqual(self.denials(), [])
 
     def test_the_gate_for_a_ttl_limit_names_a_long_lock(self) -> None:
-        (block,) = RUNBOOK["Change the TTL limit"]
+        (block,) = PROCEDURES["Change the TTL limit"]
         limited = nodes_for("watcher", "ttl_limit=10s")
         self.hold("brief")
         self.hold("scheduler", "--ttl", "1m")
@@ -244,7 +235,7 @@ class TheManual(unittest.TestCase):
     def test_y_the_tool_counts_the_votes_that_a_master_keeps_when_it_gets_a_slot(self) -> None:
         self.hold("job")
         self.sh("redlock nodes --require all --wait 1m", nodes_for("locker"))
-        (block,) = RUNBOOK["Reshard a cluster"]
+        (block,) = REPLICATED["Reshard a cluster"]
         target, source = SERVERS[:2]
         names = {
             "FROM_ID": ask(source.port, "CLUSTER", "MYID"),

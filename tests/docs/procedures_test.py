@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""procedures_test.py BIN standalone|sentinel|cluster [TEST…]: follows the runbook's procedures
+"""procedures_test.py BIN standalone|sentinel|cluster [TEST…]: follows the manual's procedures
 beside a client that keeps acquiring, and requires that none of its acquires fails.
 
 BIN has redlock and steady_client. Each test gets a new sandbox with three votes, and a ttl_limit of
@@ -29,8 +29,9 @@ SANDBOXES = {"standalone": [], "sentinel": ["--sentinel"], "cluster": ["--cluste
 if len(sys.argv) < 3 or sys.argv[2] not in SANDBOXES:
     sys.exit(__doc__)
 BIN, TOPOLOGY = Path(sys.argv[1]).resolve(), sys.argv[2]
-RUNBOOK = blocks_of("runbook.md")
-ROLLING_RESTART, GATE = RUNBOOK["Restart or fail over the masters"]
+PROCEDURES = blocks_of("procedures.md") | blocks_of("sentinel-cluster.md")
+(ROLLING_RESTART,) = PROCEDURES["Restart or fail over the masters"]
+(GATE,) = PROCEDURES["Restart or fail over a master"]
 GUARD = 12  # seconds
 HOUR = 3600
 CLOCK_SHIM = BIN.parent / "tests/fault/libclock_shim.so"
@@ -245,7 +246,7 @@ class TheProcedure(unittest.TestCase):
         afresh = self.next_fence()
         self.assertLess(afresh, highest, "the recovery is needless")
         self.assertLess(afresh, time.time() * 1e6)
-        (wait,) = RUNBOOK["Recover from a fence that is ahead"]
+        (wait,) = PROCEDURES["Recover from a fence that is ahead"]
         for server in self.servers:
             self.sh(wait, SERVER=f"redis://127.0.0.1:{server.port}", FENCE=str(highest))
         self.assertGreater(self.next_fence(), highest)
@@ -253,7 +254,7 @@ class TheProcedure(unittest.TestCase):
 
     @only_on("standalone")
     def test_declares_a_node_durable(self) -> None:
-        await_aof, check = RUNBOOK["Declare a node durable"]
+        await_aof, check = PROCEDURES["Declare a node durable"]
         guarded, server = self.nodes, self.servers[0]
 
         def restart_with_an_aof() -> None:
@@ -289,7 +290,7 @@ class TheProcedure(unittest.TestCase):
         _, (added,) = self.sandbox("-n", "1")
         longer = [*self.nodes.split(","), added.replace("durable=1", "ttl_limit=10s")]
         for step in (longer, longer[1:]):
-            for block in RUNBOOK["Change the node list"]:
+            for block in PROCEDURES["Change the node list"]:
                 self.sh(block, NEW_LIST=",".join(step))
             self.roll_out(",".join(step))
             time.sleep(GUARD)  # the procedure's last step
@@ -300,7 +301,7 @@ class TheProcedure(unittest.TestCase):
         raised = self.nodes.replace("ttl_limit=10s", "ttl_limit=12s")
         lowered = self.nodes
         self.roll_out(raised)
-        self.sh(RUNBOOK["Change the TTL limit"][0], NEW_LIST=lowered)
+        self.sh(PROCEDURES["Change the TTL limit"][0], NEW_LIST=lowered)
         self.roll_out(lowered)
 
     def move_slot(self, source: Server, target: Server) -> None:
@@ -310,7 +311,7 @@ class TheProcedure(unittest.TestCase):
             "FROM_HOST:PORT": f"127.0.0.1:{source.port}",
             "FROM": f"redis://127.0.0.1:{source.port}", "TO": f"redis://127.0.0.1:{target.port}",
         }
-        (block,) = RUNBOOK["Reshard a cluster"]
+        (block,) = PROCEDURES["Reshard a cluster"]
         self.sh(re.sub(rf"\b({'|'.join(names)})\b", lambda name: names[name[0]], block))
         self.sh(GATE)
 

@@ -1,4 +1,4 @@
-// The procedures of docs/runbook.md under load, and the shortcuts that they avoid (rule D9).
+// The procedures of docs/procedures.md under load, and the shortcuts that they avoid (rule D9).
 
 #include <array>
 #include <string_view>

@@ -104,7 +104,7 @@ TEST(a_prometheus_collector, refuses_labels_that_would_make_the_page_invalid) {
 }
 
 TEST(a_prometheus_collector, gives_the_metrics_that_the_documentation_names) {
-  std::ifstream file(source_path("docs/runbook.md"));
+  std::ifstream file(source_path("docs/monitoring.md"));
   const std::string text{std::istreambuf_iterator<char>(file), {}};
   std::set<std::string> documented;
   const std::regex row(R"(\n\| `(redlock_\w+)`)");

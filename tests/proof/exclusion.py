@@ -468,7 +468,7 @@ def release(s: State, t: Token) -> None:
     s.released[t] = True
 
 
-# ---- Operators, who follow the procedures of docs/runbook.md ----
+# ---- Operators, who follow the procedures of docs/procedures.md ----
 
 
 def has_waited(s: State, since: Term, ms: Term) -> Term:

@@ -1,5 +1,5 @@
-// rollout: changes the node list or the TTL limit of all clients, step by step, as docs/runbook.md
-// describes.
+// rollout: changes the node list or the TTL limit of all clients, step by step, as
+// docs/procedures.md describes.
 
 #ifndef REDLOCK_TESTS_SIM_ROLLOUT_H
 #define REDLOCK_TESTS_SIM_ROLLOUT_H
