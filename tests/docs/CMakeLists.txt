@@ -24,7 +24,9 @@ if(TARGET redlock_tool)
   foreach(topology standalone sentinel cluster)
     docs_test(manual_${topology} ${here}/manual_test.py $<TARGET_FILE:redlock_tool> ${topology})
   endforeach()
-  # For procedures_test.py, which only the stages `maintenance` and `oldest_server` run.
+  # The rest of production_test.py waits for four guards, so only the stage `maintenance` runs it.
+  docs_test(production_files ${here}/production_test.py $<TARGET_FILE_DIR:redlock_tool> TheFiles)
+  # For procedures_test.py and production_test.py, in the stages `maintenance` and `oldest_server`.
   add_executable(steady_client EXCLUDE_FROM_ALL steady_client.cc)
   target_link_libraries(steady_client PRIVATE redlock::redlock redlock_flags)
   docs_test(deploy ${here}/deploy_test.py $<TARGET_FILE:redlock_tool>)
