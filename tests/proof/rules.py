@@ -36,12 +36,12 @@ HYPOTHESES = {
         ("Each connection leads to one Redis",), test="check_that_a_crash_closes_connections"),
     "assume_durable_keeps_data": Source(("A node with `durable=1`",), test="broken_assumptions"),
     "assume_durable_after_the_guard": Source(
-        reason="The runbook's procedures, event 5 of the promise, wait that long. Only with a "
+        reason="The manual's procedures, event 5 of the promise, wait that long. Only with a "
                "drift_factor near 0 is their guard time shorter, by at most 2 ms."),
     "assume_new_server_starts_later": Source(
         reason="Event 4 of the promise includes no other replacement."),
     "assume_no_expired_key_returns": Source(
-        reason="The runbook sets a clock back only while its server is stopped. Without a complete "
+        reason="The manual sets a clock back only while its server is stopped. Without a complete "
                "INFO, that server loses its files, or stays stopped for the size of the step."),
     "assume_only_releases_delete": Source(
         ("No server evicts keys", "No other program changes", "Nobody releases a live holder's")),
@@ -49,9 +49,9 @@ HYPOTHESES = {
     "assume_adopters_run_info": Source(("Clients that use `adopt()`",)),
     "assume_clocks_agree": Source(("The servers' clocks agree",)),
     "assume_new_clocks_agree_with_old": Source(
-        ("The servers' clocks agree", "Where fences matter, no earlier fence")),
-    "assume_no_counter_ahead": Source(("Where fences matter, no earlier fence",)),
-    "assume_guards_outlast_skew": Source(("Where fences matter, each `ttl_limit`",)),
+        ("The servers' clocks agree", "If you rely on fences, no earlier fence")),
+    "assume_no_counter_ahead": Source(("If you rely on fences, no earlier fence",)),
+    "assume_guards_outlast_skew": Source(("If you rely on fences, each `ttl_limit`",)),
     "assume_a_script_takes_a_microsecond": Source(
         reason="No server draws a million fences a second for one resource."),
 }
