@@ -26,6 +26,7 @@
 #   monitoring  runs tests/monitoring/run
 #   manifests   runs tests/docs/validate_deploy
 #   postgresql  runs tests/docs/postgresql_test.py
+#   firewall    runs tests/docs/firewall_test.py
 #   fuzz        builds the fuzz targets
 #   coverage    measures line coverage
 #   mutants     runs tests/mutants/run
@@ -66,6 +67,7 @@ sets_of() {
         echo libgtest-dev libsqlite3-dev libspdlog-dev prometheus-cpp-dev libasio-dev libboost-dev
         ;;
       cache) echo ccache ;;
+      firewall) echo iproute2 nftables ;;
       server) echo redis-server redis-tools ;;
       deb) sets_of tool testing && echo build-essential debhelper ;;
       lintian) echo lintian ;;
