@@ -113,7 +113,10 @@ class TheMasters(unittest.TestCase):
             nodes = nodes.replace(f"{master.name}.locks.internal", f"localhost:{master.port}")
         (cls.work / "client.env").write_text(nodes)
         assert set(re.findall(r"@([\w.-]+)", nodes)) == {"localhost"}, nodes
-        cls.sh(PASSWORDS + re.sub(r"(\$host\.)?locks\.internal", "localhost", CERTIFICATES))
+        secrets = PASSWORDS + re.sub(r"(\$host\.)?locks\.internal", "localhost", CERTIFICATES)
+        # A second run renews the masters' certificates, and must keep the CA and the passwords.
+        kept = [cls.sh(f"{{\n{secrets}}} 2>/dev/null; cat ca.key *.env") for _ in range(2)]
+        assert kept[0] == kept[1]
         for master in cls.masters:
             cls.addClassCleanup(master.stop)
             master.install()
