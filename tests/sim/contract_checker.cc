@@ -482,10 +482,8 @@ real contract_checker::last_failure(std::size_t manager_index, const path& over)
   }
   for (const auto& one : over.links) {
     if (one->manager() != manager_index) continue;
-    failed_at =
-        std::max({failed_at, one->last_silent_for(hung), one->is_open() ? -1 : one->ended_at()});
-    if (const real since = one->set_up_pending_since(); since <= run_.now() - set_up)
-      failed_at = std::max(failed_at, since + set_up);
+    failed_at = std::max({failed_at, one->last_silent_for(hung), one->set_up_timed_out_at(set_up),
+                          one->is_open() ? -1 : one->ended_at()});
   }
   return failed_at;
 }
@@ -516,7 +514,7 @@ bool contract_checker::was_unreachable(const public_call& call, std::size_t key,
   // then, the handshake may still be loading scripts.
   const auto working = std::ranges::count_if(over.links, [&](const auto& one) {
     return one->manager() == first.manager && one->is_open() &&
-           one->carries_locks() == needs_locks && one->set_up_pending_since() == no_time &&
+           one->carries_locks() == needs_locks && !one->is_setting_up() &&
            one->set_up_at() < host_.run_time_before(since, options_.connect_timeout.count());
   });
   // A standalone server that is listed twice has a connection for each entry.

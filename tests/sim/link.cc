@@ -84,10 +84,12 @@ real link::last_silent_for(ns span) const noexcept {
   return last;
 }
 
-real link::set_up_pending_since() const noexcept {
-  const bool is_pending =
-      set_up_at_ > run_.now() || (!in_transit_.empty() && loads_script(in_transit_.front()));
-  return is_open_ && has_sent_ && is_pending ? answered_at_ : no_time;
+real link::set_up_timed_out_at(ns span) const noexcept {
+  real end = is_setting_up() ? run_.now() : set_up_steps_.back();
+  for (auto step = set_up_steps_.rbegin(); step != set_up_steps_.rend(); end = *step++) {
+    if (end - *step >= span) return *step + span;
+  }
+  return -1;
 }
 
 void link::finish_connecting() {
@@ -150,6 +152,10 @@ std::size_t link::send(std::string_view bytes) {
 
 void link::transmit(std::string commands) {
   const ns cost = commands.find("EVAL") < 16 ? run_.profile.script_us * us : 0;
+  if (set_up_steps_.size() > 1 && !loads_script(commands) &&
+      commands.find(protocol::script_text::record_identity) == commands.npos) {
+    has_only_set_up_ = false;
+  }
   if (unanswered_++ == 0) silent_since_ = run_.now();
   in_transit_.push_back(std::move(commands));
   last_request_ = std::max(last_request_, run_.now() + travel_time());
@@ -223,7 +229,8 @@ void link::reply(std::string bytes, bool completes_answer) {
     const ns silence = unanswered_ == 0 ? 0 : run_.now() - silent_since_;
     while (!silences_.empty() && silences_.back().second <= silence) silences_.pop_back();
     silences_.emplace_back(run_.now(), silence);
-    if (completes_answer) --unanswered_, answered_at_ = run_.now();
+    if (completes_answer) --unanswered_;
+    if (completes_answer && has_only_set_up_) set_up_steps_.push_back(run_.now());
     has_answered_ = true;
     silent_since_ = run_.now();
     port_->receive(std::move(bytes));

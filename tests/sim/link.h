@@ -73,9 +73,13 @@ class link final : public testing::transport, private testing::memory_node::peer
   // Returns when the reply to the handshake or to the last script upload arrives. Returns no_time
   // if the server has not run the handshake yet.
   [[nodiscard]] real set_up_at() const noexcept { return set_up_at_; }
-  // Returns since when the set-up has been waiting for a reply, or no_time if it is not. A client
-  // may keep such a connection open after it has given up on it (A8).
-  [[nodiscard]] real set_up_pending_since() const noexcept;
+  // True while a command of the set-up is unanswered, or only partly written.
+  [[nodiscard]] bool is_setting_up() const noexcept {
+    return is_open_ && has_sent_ && has_only_set_up_ && (unanswered_ != 0 || !unsent_.empty());
+  }
+  // Returns when the set-up had last been waiting for a reply for `span`, or -1 if it never had. A
+  // client may keep a connection open after such a timeout (A8).
+  [[nodiscard]] real set_up_timed_out_at(ns span) const noexcept;
 
  private:
   void finish_connecting();
@@ -104,12 +108,13 @@ class link final : public testing::transport, private testing::memory_node::peer
   std::size_t known_scripts_ = 0;  // How many scripts the client has probed the server for.
   real last_request_ = 0, last_reply_ = 0;  // When the latest command and the latest reply arrive.
   std::size_t unanswered_ = 0;  // The number of pieces whose replies have not reached the client.
-  real answered_at_ = opened_;  // When the last piece was answered in full, if any was.
   real silent_since_ = 0;
   // The end and length of past silences, for last_silent_for(). A silence is dropped once a later
   // one has lasted as long.
   std::vector<std::pair<real, ns>> silences_;
   real set_up_at_ = no_time;
+  std::vector<real> set_up_steps_{opened_};  // When it began, and when each piece was answered.
+  bool has_only_set_up_ = true;              // False once the client has sent any other command.
   real readable_at_ = 0, muted_until_ = 0;
   real ended_at_ = 0;
   bool carries_locks_ = false;
