@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Runs the runbook's firewall commands for a locked-out fleet, in a network namespace of its own."""
+"""Runs the runbook's firewall commands for a locked-out fleet, in its own network namespace."""
 
 import os
 import select
