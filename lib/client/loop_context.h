@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <utility>
 
+#include "client/lease_risk.h"
 #include "client/timer_queue.h"
 #include "core/safety/types.h"
 #include "platform/event_loop.h"
@@ -68,9 +69,7 @@ class loop_context {
   [[nodiscard]] bool is_behind() const noexcept { return is_behind_; }
   void set_behind(bool is_behind) noexcept { is_behind_ = is_behind; }
 
-  // True while a lease is held whose latest renewal has failed (A8).
-  [[nodiscard]] bool has_lease_at_risk() const noexcept { return leases_at_risk_ > 0; }
-  void count_leases_at_risk(int change) noexcept { leases_at_risk_ += change; }
+  [[nodiscard]] lease_risk& leases() noexcept { return leases_; }
 
   [[nodiscard]] core::time_point now() const noexcept { return event_loop_.now(); }
   // Returns this machine's wall clock minus its monotonic clock. `at` must be a recent result of
@@ -104,7 +103,7 @@ class loop_context {
   platform::pause_meter pauses_;
   core::jitter jitter_;
   bool is_behind_ = false;
-  int leases_at_risk_ = 0;
+  lease_risk leases_;
 };
 
 }  // namespace redlock::client

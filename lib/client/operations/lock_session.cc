@@ -35,6 +35,8 @@ lock_session::lock_session(session_services& services,
 
 lock_session::~lock_session() {
   core::check(pending_ == 0);
+  set_has_lease(false);
+  set_failing(false);
   if (services_.tracer != nullptr) services_.tracer->on_close(op_);
   services_.loop.timers().clear(deadline_timer_);
   services_.loop.timers().clear(round_timer_);
@@ -143,7 +145,8 @@ void lock_session::on_new_state(core::lock_operation::state before, core::time_p
   if (config_->mode == core::lock_mode::shared) {
     wait_coordinator::invite_readers(wait_context());
   }
-  if (was_held) set_at_risk(false);
+  set_has_lease(is_held() || (has_lease_ && op_.where() == core::lock_operation::state::releasing));
+  if (is_lost()) set_failing(false);
   if (is_lost()) services_.lost.insert(base());
   if (before == core::lock_operation::state::lost) services_.lost.erase(base());
   if (is_over() && stage_ == stage::active) {
@@ -467,16 +470,21 @@ void lock_session::notify(core::event e, core::time_point now) noexcept {
   }
   if (e == core::event::released || e == core::event::unconfirmed)
     coordinator_.note_others(wait_context());
-  if (e == core::event::renewed || e == core::event::renew_failed)
-    set_at_risk(e == core::event::renew_failed && is_held());
+  if (e == core::event::renew_failed || e == core::event::unconfirmed) set_failing(has_lease_);
+  if (e == core::event::renewed) set_failing(false);
   const auto next = notifier_.notify(e, op_, [this](errc code) { return failure_for(code); });
   if (next == lease_notifier::follow_up::stop_signalled) stop_signalled(now);
   if (next == lease_notifier::follow_up::holder_saw_expiry) lose(now);
 }
 
-void lock_session::set_at_risk(bool is_at_risk) noexcept {
-  if (std::exchange(is_at_risk_, is_at_risk) != is_at_risk)
-    services_.loop.count_leases_at_risk(is_at_risk ? 1 : -1);
+void lock_session::set_has_lease(bool has_lease) noexcept {
+  if (std::exchange(has_lease_, has_lease) != has_lease)
+    services_.loop.leases().lanes[lane()].leases += has_lease ? 1 : -1;
+}
+
+void lock_session::set_failing(bool is_failing) noexcept {
+  if (std::exchange(is_failing_, is_failing) != is_failing)
+    services_.loop.leases().failing += is_failing ? 1 : -1;
 }
 
 failure lock_session::why_waiting() const {

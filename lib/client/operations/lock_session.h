@@ -248,7 +248,8 @@ class lock_session final : public session, public sender, public core::local_que
   void set_waiting_since(core::time_point now) noexcept;
   void track_attempt(core::time_point now) noexcept;
   void notify(core::event e, core::time_point now) noexcept;
-  void set_at_risk(bool is_at_risk) noexcept;
+  void set_has_lease(bool has_lease) noexcept;
+  void set_failing(bool is_failing) noexcept;
   void on_new_state(core::lock_operation::state before, core::time_point now) noexcept;
   void watch_nodes() noexcept;
   void send_release(core::time_point now) noexcept;
@@ -286,9 +287,9 @@ class lock_session final : public session, public sender, public core::local_que
   vote_report report_;
   [[no_unique_address]] lease_notifier notifier_;
   stage stage_ = stage::active;
-  bool is_at_risk_ = false;
-  core::lock_operation::interest interest_{};  // The value last passed to watch_nodes().
-  std::uint32_t pending_ = 0;                  // The number of commands without a result.
+  bool has_lease_ = false, is_failing_ = false;  // How lease_risk counts this session.
+  core::lock_operation::interest interest_{};    // The value last passed to watch_nodes().
+  std::uint32_t pending_ = 0;                    // The number of commands without a result.
   [[no_unique_address]] round_timeout timeout_;
   core::attempt_id attempts_ = 0;  // The last attempt that was counted in the metrics.
   wait_coordinator coordinator_;

@@ -163,7 +163,9 @@ void node_pool::update(const core::server_table::effects& e, core::time_point no
     by_lane.push_back(l.update(static_cast<core::lane_id>(by_lane.size()), e, now));
     has_changed = has_changed || by_lane.back().has_changed;
     update_at_ = std::min(update_at_, l.table().next_timer());
-    l.had_quorum_ = l.had_quorum_ || l.eligible().size() >= settings_.quorum;
+    const bool has_quorum = l.eligible().size() >= settings_.quorum;
+    l.had_quorum_ = l.had_quorum_ || has_quorum;
+    loop_.leases().lanes.at(by_lane.size() - 1).has_quorum = has_quorum;
   }
   loop_.timers().set(*this, std::min(servers_.next_timer(), update_at_));
   publish_all();

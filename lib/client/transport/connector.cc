@@ -64,7 +64,7 @@ void connector::replace_hung(core::time_point now) noexcept {
 
 void connector::keep_hung(core::time_point now) noexcept {
   stop_replacing();
-  patience_.on_late_answer(silent_since_, now);
+  on_late_answer(silent_since_, now);
 }
 
 void connector::retry_later(core::time_point now) noexcept {
@@ -245,7 +245,7 @@ void connector::end::on_broken(protocol::connect_error why, core::time_point now
 
 // A lease at risk may need a new connection, and cannot wait to find out.
 bool connector::is_patient(core::time_point since, core::time_point now) const noexcept {
-  return now < since + patience_.length() && !loop_.has_lease_at_risk();
+  return now < since + patience_.length() && !loop_.leases().is_any_at_risk();
 }
 
 // Puts the timer off while the connector is patient.
@@ -273,7 +273,15 @@ void connector::close_straggler() noexcept {
 
 void connector::on_straggler_answer(core::time_point now) noexcept {
   close_straggler();
-  patience_.on_late_answer(straggler_since_, now);
+  on_late_answer(straggler_since_, now);
+}
+
+// The answer may have arrived at any time since the client last read. A timer wakes the client at
+// least once in a connect_timeout here, so any longer gap was its own pause (A4).
+void connector::on_late_answer(core::time_point since, core::time_point now) noexcept {
+  const core::time_point arrived =
+      std::min(now, loop_.timeouts().now() + settings_.connect_timeout);
+  patience_.on_late_answer(arrived - since, now);
 }
 
 // ---- Timeouts ----

@@ -197,6 +197,7 @@ class connector final : private timer {
   void keep_as_straggler() noexcept;
   void close_straggler() noexcept;
   void on_straggler_answer(core::time_point now) noexcept;
+  void on_late_answer(core::time_point since, core::time_point now) noexcept;
   void on_time(core::time_point now) noexcept override;
 
   loop_context& loop_;

@@ -15,9 +15,9 @@ class patience {
  public:
   static constexpr core::nanoseconds longest = std::chrono::seconds{60};
 
-  // The server has answered after a timeout. The client has been waiting for that since `since`.
-  void on_late_answer(core::time_point since, core::time_point now) noexcept {
-    lateness_ = std::max(lateness_, now - since);
+  // The server has answered after a timeout.
+  void on_late_answer(core::nanoseconds lateness, core::time_point now) noexcept {
+    lateness_ = std::max(lateness_, lateness);
     late_at_ = now;
   }
   // The server has answered in time. A command that was sent before the late answer proves nothing,

@@ -109,6 +109,13 @@ class a_dead_route : public on_each_topology {
     world_.heal();
   }
 
+  // The servers answer after a stall, and these connections then die in silence.
+  void stall_and_die(ns stall) {
+    for (server& s : world_.nodes.servers()) s.stopped = world_.run.now() + stall;
+    world_.pass(stall + 10 * ms);
+    fall_silent_for(2 * ms);
+  }
+
   [[nodiscard]] bool is_left_within(ns limit) {
     return pass_until(world_, limit, [this] { return is_connected(locks_); });
   }
@@ -145,6 +152,16 @@ TEST_P(a_dead_route, is_left_within_a_minute_however_late_it_was) {
   EXPECT_TRUE(is_left_within(without_patience + 59 * sec));
 }
 
+TEST_P(a_dead_route, is_not_kept_longer_because_the_client_was_paused) {
+  for (server& s : world_.nodes.servers()) s.stopped = world_.run.now() + 2 * sec;
+  world_.pass(1'900 * ms);
+  world_.machines[0].pause_until(world_.run.now() + 30 * sec);
+  world_.pass(sec);
+  fall_silent_for(29 * sec);
+  world_.pass(2 * sec);
+  EXPECT_TRUE(is_left_within(without_patience + 4 * sec));
+}
+
 TEST_P(a_dead_route, has_at_most_three_connections_for_each_link) {
   const auto open = [this] {
     std::ptrdiff_t count = 0;
@@ -174,6 +191,26 @@ TEST_P(a_lease_at_risk, ends_the_patience) {
   EXPECT_TRUE(held->held());
 }
 
+// The lease needs no renewal here, so none fails before the call.
+TEST_P(a_dead_route, fails_no_renewal_or_release_for_the_sake_of_patience) {
+  result<lease> held = locks_.acquire(lock_keys[0], {.ttl = 60s, .renewal = renewal::manual()});
+  ASSERT_EQ(outcome_of(held), "ok");
+  for (const bool releases : {false, true}) {
+    stall_and_die(10 * sec);
+    world_.pass(3 * sec);
+    EXPECT_EQ(releases ? outcome_of(held->release()) : outcome_of(held->renew()), "ok");
+  }
+}
+
+TEST_P(a_lease_at_risk, counts_until_its_release_is_confirmed) {
+  result<lease> held = locks_.acquire(lock_keys[0], {.ttl = 60s, .renewal = renewal::manual()});
+  ASSERT_EQ(outcome_of(held), "ok");
+  stall_and_die(10 * sec);
+  ASSERT_NE(outcome_of(held->release()), "ok");
+  world_.pass(3 * sec);
+  for (const server& s : world_.nodes.servers()) EXPECT_TRUE(s.is_free(0));
+}
+
 TEST_P(a_lease_at_risk, no_longer_counts_once_it_is_renewed_or_over) {
   const result<lease> renewed = locks_.acquire(lock_keys[0], {.ttl = 60s});
   result<lease> lost = locks_.acquire(lock_keys[1], {.ttl = 2s});
@@ -181,7 +218,8 @@ TEST_P(a_lease_at_risk, no_longer_counts_once_it_is_renewed_or_over) {
   for (server& s : world_.nodes.servers()) s.stopped = world_.run.now() + 25 * sec;
   world_.pass(27 * sec);
   ASSERT_TRUE(renewed->held() && !lost->held());
-  slow_down(1'500 * ms, 4 * sec);
+  world_.nodes.servers()[0].lag = 1'500 * ms;
+  world_.pass(4 * sec);
   const std::size_t made = world_.connections();
   world_.pass(6 * sec);
   EXPECT_EQ(world_.connections(), made);
