@@ -58,7 +58,7 @@ inline endpoint with_documented_acl(cluster& nodes, int votes) {
 
 inline endpoint with_documented_acl(sentinel_group& group) {
   for (member& server : group.servers()) add_locker(*server);
-  std::vector<std::string> words = documented_block("On the Sentinels:");
+  std::vector<std::string> words = documented_block("on each Sentinel:");
   words.erase(words.begin(), words.begin() + 3);  // redis-cli -p PORT
   for (const member& sentinel : group.sentinels()) sentinel->require(words);
   endpoint node = as_locker(group.uri());
