@@ -438,6 +438,18 @@ TEST_P(an_unreachable_node, may_be_reported_only_once_its_open_set_up_has_timed_
   EXPECT_EQ(verdict(), has_timed_out ? "" : "release wrongly shows a node as unreachable");
 }
 
+TEST_P(an_unreachable_node, must_not_be_reported_once_its_overdue_set_up_has_succeeded) {
+  const bool has_succeeded = GetParam();
+  options_.hung_timeout = 10 * options_.connect_timeout;
+  path& over = host_.paths.at(0);
+  over.blocked_out = run_.now() + options_.connect_timeout.count() * (has_succeeded ? 2 : 9);
+  over.links.push_back(std::make_shared<link>(run_, over, deaf_port()));
+  over.links.back()->send("*1\r\n$4\r\nINFO\r\n");
+  pass(4 * options_.connect_timeout.count());
+  report_it();
+  EXPECT_EQ(verdict(), has_succeeded ? "release wrongly shows a node as unreachable" : "");
+}
+
 INSTANTIATE_TEST_SUITE_P(sim, an_unreachable_node, ::testing::Bool());
 
 class an_unreachable_cluster_master : public an_unreachable_node {
