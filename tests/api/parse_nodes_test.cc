@@ -242,5 +242,41 @@ TEST(any_unencoded_password, is_read_exactly_or_refused_without_being_shown) {
   }
 }
 
+// A '/' is a digit of base64, so a key can look like a host with a database or a Sentinel group.
+TEST(any_private_key, is_refused_as_a_node_without_being_shown) {
+  constexpr std::string_view digits =
+      "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+  // These are the fixed start and the length of an Ed25519 key and of a P-256 key, as PKCS #8.
+  const std::pair<std::string, std::size_t> kinds[] = {
+      {"MC4CAQAwBQYDK2VwBCIEI", 64}, {"MIGHAgEAMBMGByqGSM49AgEGCCqGSM49AwEHBG0wawIBAQQg", 184}};
+  for (unsigned seed = 0; seed < 2000; ++seed) {
+    std::mt19937 random(seed);
+    auto [key, size] = kinds[seed % 2];
+    while (key.size() < size) key += digits[random() % digits.size()];
+    const std::string line_end = any_of(random, {"", "/", "/4", "/42", "/4/"});
+    for (std::size_t end = 64; end <= size; end += 64) {
+      key.replace(end - line_end.size(), line_end.size(), line_end);
+    }
+    const std::string gap = any_of(random, {"", "\n", " "});
+    std::string list = any_of(
+        random, {"", "redis://", "rediss://u:p@", "redis+sentinel://", "redis+cluster://", "a:1,"});
+    for (std::size_t at = 0; at < size; at += 64) list.append(key, at, 64).append(gap);
+    const std::string result = parsed(list);
+    for (std::size_t at = 0; at + 8 <= size; at += 8) {
+      ASSERT_EQ(result.find(key.substr(at, 8)), result.npos) << list << " gives " << result;
+    }
+  }
+}
+
+TEST(a_long_name, is_not_taken_for_a_key) {
+  const std::string label(63, 'A');
+  EXPECT_EQ(parsed(label), "<" + label + ":6379>");
+  EXPECT_EQ(parsed(label + ":1/4"), "<" + label + ":1 db4>");
+  EXPECT_EQ(parsed("a." + label + "/4"), "<a." + label + ":6379 db4>");
+  EXPECT_EQ(parsed(std::string(63, 'a') + "/4"), "<" + std::string(63, 'a') + ":6379 db4>");
+  EXPECT_EQ(parsed("redis+sentinel://a:1/" + label + label),
+            "<sentinel:a:1/" + label + label + ">");
+}
+
 }  // namespace
 }  // namespace redlock

@@ -61,9 +61,13 @@ void parse_credentials(endpoint& e, std::string_view& rest) {
   e.username = percent_decode(*user, "user name");
 }
 
+void check_no_key(std::string_view host) {
+  if (detail::looks_like_key(host)) reject_uri("the host looks like a key");
+}
+
 void check_host(std::string_view host, bool is_ipv6) {
   if (host.empty()) reject_uri("the host is missing");
-  if (detail::looks_like_key(host)) reject_uri("the host looks like a key");
+  check_no_key(host);
   std::string_view allowed = "abcdefghijklmnopqrstuvwxyz0123456789.-_:%";
   if (!is_ipv6) allowed.remove_suffix(2);
   const std::size_t bad = util::lower_case(host).find_first_not_of(allowed);
@@ -157,6 +161,8 @@ void parse_redis(endpoint& e, std::string_view rest, bool has_scheme) {
     reject_uri("settings after '#' are not supported");
   }
   const std::string_view query = take_after(rest, '?');
+  // A key in base64 may have a '/' in it, and would then pass for a short host and a path.
+  check_no_key(rest.substr(0, rest.find_first_of(".:,-_")));
   std::string_view path = take_after(rest, '/');
   if (!has_scheme && !path.empty() && (rest.ends_with(':') || path.starts_with('/'))) {
     reject_uri("the scheme must be followed by ://");
