@@ -349,6 +349,25 @@ TEST(a_failure, gives_a_remedy_once_for_all_nodes_that_need_it) {
             "free memory or raise maxmemory; d:1: MISCONF no, so repair the server's persistence");
 }
 
+// One cause gives different answers, depending on whether a node was connected at that moment.
+TEST(a_failure, names_a_known_cause_once_in_whichever_state_it_found_the_nodes) {
+  for (const errc code : {errc::no_quorum, errc::bad_configuration}) {
+    const auto message = [code](answer first, answer second) {
+      const detail::answer_cause cause{detail::node_trouble::permission};
+      return failure(code, {.nodes = 3, .quorum = 2, .faults = 2},
+                     {{"a:1", first, "the marker {q56}owner: ERR no", {}, cause},
+                      {"b:1", second, "the marker {g09}owner: ERR no", {}, cause}})
+          .message();
+    };
+    const std::string once = message(answer::denied, answer::denied);
+    EXPECT_NE(once.find("a:1, and likewise b:1: the marker"), once.npos) << once;
+    for (const answer other : {answer::error, answer::unreachable}) {
+      EXPECT_EQ(message(answer::denied, other), once);
+      EXPECT_EQ(message(other, answer::denied), once);
+    }
+  }
+}
+
 TEST(a_failure, starts_with_a_known_cause_before_a_node_that_is_reconnecting) {
   const failure why(errc::no_quorum, votes{},
                     {{"a:1", answer::unreachable, "closed", {}, {detail::node_trouble::closed}},

@@ -47,6 +47,16 @@ bool is_slow(const answer_cause& c) noexcept {
   return c.limit && c.round_trip > c.limit->effective;
 }
 
+// One cause gives any of three answers, depending on the state of the node's connection. Only for
+// TLS does the answer tell two causes apart.
+bool have_like_answers(const answer_group& a, const answer_group& b) noexcept {
+  const auto is_known_fault = [](const answer_group& g) {
+    return g.cause.trouble != node_trouble::unknown && g.cause.trouble != node_trouble::tls &&
+           (g.kind == answer::denied || g.kind == answer::error || g.kind == answer::unreachable);
+  };
+  return a.kind == b.kind || (is_known_fault(a) && is_known_fault(b));
+}
+
 std::string evidence_of(const answer_group& g) {
   if (g.cause.limit) return client::timeout_text(g.cause);
   std::string text;
@@ -84,7 +94,7 @@ std::vector<answer_group> group_answers(std::span<const node_answer> nodes) {
     answer_group one = group_of(n);
     const auto like = std::ranges::find_if(groups, [&one](const answer_group& g) {
       const bool is_known = g.cause.trouble != node_trouble::unknown;
-      return g.kind == one.kind && g.cause.limit == one.cause.limit &&
+      return have_like_answers(g, one) && g.cause.limit == one.cause.limit &&
              is_slow(g.cause) == is_slow(one.cause) && g.cause.trouble == one.cause.trouble &&
              (g.text == one.text || (is_known && gist_of(g) == gist_of(one)));
     });
@@ -93,6 +103,7 @@ std::vector<answer_group> group_answers(std::span<const node_answer> nodes) {
       continue;
     }
     (like->text == one.text ? like->nodes : like->alike).emplace_back(n.node);
+    if (one.kind == answer::denied) like->kind = one.kind;  // It can explain `bad_configuration`.
     like->left = std::max(like->left, n.left);
     like->cause.round_trip = std::max(like->cause.round_trip, n.cause.round_trip);
   }
