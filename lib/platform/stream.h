@@ -29,7 +29,7 @@ struct tls_files;
 // A lookup reports `thread` only if the system gives it none.
 enum class lookup_step : std::uint8_t { thread, credentials, certificates, name };
 
-// Returns the trouble of a lookup that has failed, or is stuck, at this step.
+// Returns the trouble of a lookup that has failed at this step.
 [[nodiscard]] inline detail::node_trouble trouble_in(lookup_step step) noexcept {
   using enum detail::node_trouble;
   if (step == lookup_step::thread) return no_thread;

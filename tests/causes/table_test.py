@@ -42,6 +42,7 @@ SANITIZER_REPORT = r"\w+Sanitizer|: runtime error: "
 TESTED_ELSEWHERE = {
     "no_descriptor": ("tool/nodes_test.sh", "it_blames_no_node_for_a_client_without_descriptors"),
     "no_thread": ("platform/system_failure_test.cc", "TEST(a_lack_of_threads,"),
+    "slow_files": ("live/tls_setup_test.cc", "TEST_F(tls_setup, names_a_slow_file"),
     "fence_counter": ("live/causes_test.cc", "TEST(a_damaged_fence_counter,"),
 }
 

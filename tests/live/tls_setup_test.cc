@@ -150,6 +150,8 @@ TEST_F(tls_setup, names_a_slow_file_and_does_not_hold_up_a_fork) {
   lock_manager locks(stuck);
   EXPECT_TRUE(eventually(
       [&] { return locks.nodes()[0].last_error == "the TLS certificates were not read in time"; }));
+  const std::string why = locks.acquire("a", {.wait = 0s}).error().message();
+  EXPECT_NE(why.find("likely causes: an overloaded client, a slow file system"), why.npos) << why;
   EXPECT_TRUE(!can_fork_with_threads || locks_in_child(trusting(ca_.file())));
   std::ofstream(pipe) << std::ifstream(ca_.file()).rdbuf();
   EXPECT_TRUE(eventually([&] { return locks.nodes()[0].state == node_state::up; }));

@@ -33,6 +33,7 @@ enum class node_trouble : std::uint8_t {
   not_redis,       // It replies in another protocol.
   no_descriptor,   // The client cannot open a socket or a file.
   no_thread,       // The client cannot start the thread that prepares a connection.
+  slow_files,      // The client has not yet finished reading its TLS files.
   host_name,       // Its name cannot be resolved.
   tls,             // The two sides disagree about TLS.
   certificate,     // A certificate is unusable, or has been refused.

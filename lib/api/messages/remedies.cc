@@ -39,6 +39,8 @@ advice advice_for(node_trouble t, answer a) {
       return order("close files in this process, or raise its `ulimit -n`");
     case no_thread:
       return order("end threads in this process, or raise its limit of threads");
+    case slow_files:
+      return likely("an overloaded client, a slow file system");
     case host_name:
       return likely("a wrong host name, a DNS outage");
     case tls:

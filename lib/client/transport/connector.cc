@@ -10,11 +10,16 @@
 namespace redlock::client {
 namespace {
 
-const char* why_slow(platform::lookup_step step) noexcept {
-  if (step == platform::lookup_step::thread) return "cannot start a thread";
-  if (step == platform::lookup_step::credentials) return "the credentials did not come in time";
-  return step == platform::lookup_step::name ? "the name was not resolved in time"
-                                             : "the TLS certificates were not read in time";
+protocol::connect_error why_slow(platform::lookup_step step) {
+  using enum platform::lookup_step;
+  if (step == certificates) {
+    return {.message = "the TLS certificates were not read in time",
+            .trouble = protocol::node_trouble::slow_files};
+  }
+  return {.message = step == thread        ? "cannot start a thread"
+                     : step == credentials ? "the credentials did not come in time"
+                                           : "the name was not resolved in time",
+          .trouble = trouble_in(step)};
 }
 
 }  // namespace
@@ -292,8 +297,7 @@ void connector::on_time(core::time_point now) noexcept {
       if (!waits_longer(std::max(silent_since_, waiting_since_), now)) replace(now);
       break;
     case state::resolving:
-      listener_.on_setup_failed(
-          {.message = why_slow(*target_.progress), .trouble = trouble_in(*target_.progress)}, now);
+      listener_.on_setup_failed(why_slow(*target_.progress), now);
       break;
     case state::connecting: {
       protocol::connect_error why = new_connection().why_not_connected();

@@ -68,6 +68,7 @@ constexpr auto known_errors = [] {
        "check the user name in the URI, as in redis://USER@HOST, and that user's password, in the "
        "URI or --password-file; leave both out for a server without a login"},
       {no_credentials, "", "make the password file readable, with the password in line 1"},
+      {slow_files, "", "likely causes: an overloaded machine, a slow file system"},
       {host_name, "", "likely causes: a wrong host name, a DNS outage"},
       {certificate, " alert ",
        "give a certificate that its CA has signed, with --tls-cert and --tls-key"},
