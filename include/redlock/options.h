@@ -287,7 +287,8 @@ struct options {
   ///
   /// It restarts after a lookup of a name, credentials or certificates, and for each script that
   /// the node has to load. A node that has just answered late gets twice that lateness instead, up
-  /// to 60 s, unless a renewal has failed. Range: 1 ms to 1 h.
+  /// to 60 s. That does not apply while a lease of the manager lacks a quorum of nodes that can
+  /// vote, or while a lease's latest renewal or its release has failed. Range: 1 ms to 1 h.
   nanoseconds connect_timeout = std::chrono::seconds{1};
 
   /// The silence after which a node with pending commands counts as down.
