@@ -181,6 +181,21 @@ INSTANTIATE_TEST_SUITE_P(on, a_dead_route, ::testing::ValuesIn(all_deployments))
 
 using a_lease_at_risk = a_dead_route;
 
+constexpr std::array<std::string_view, 7> lease_kinds{"plain", "fenced", "shared", "permit",
+                                                      "owner", "set",    "adopted"};
+
+result<lease> acquire_manual(lock_manager& locks, std::string_view kind) {
+  lock_options how{.ttl = 60s, .renewal = renewal::manual()};
+  how.fenced = kind == "fenced";
+  if (kind == "permit") how.permits = 2;
+  if (kind == "owner") how.owner = "worker";
+  if (kind == "shared") return locks.acquire_shared(lock_keys[0], how);
+  if (kind == "set") return locks.acquire({lock_keys[0], lock_keys[1]}, how);
+  result<lease> held = locks.acquire(lock_keys[0], how);
+  if (kind != "adopted" || !held) return held;
+  return locks.adopt(lock_keys[0], held->detach().value(), how);
+}
+
 TEST_P(a_lease_at_risk, ends_the_patience) {
   const result<lease> held = locks_.acquire(lock_keys[0], {.ttl = 30s});
   ASSERT_EQ(outcome_of(held), "ok");
@@ -193,12 +208,16 @@ TEST_P(a_lease_at_risk, ends_the_patience) {
 
 // The lease needs no renewal here, so none fails before the call.
 TEST_P(a_dead_route, fails_no_renewal_or_release_for_the_sake_of_patience) {
-  result<lease> held = locks_.acquire(lock_keys[0], {.ttl = 60s, .renewal = renewal::manual()});
-  ASSERT_EQ(outcome_of(held), "ok");
-  for (const bool releases : {false, true}) {
-    stall_and_die(10 * sec);
-    world_.pass(3 * sec);
-    EXPECT_EQ(releases ? outcome_of(held->release()) : outcome_of(held->renew()), "ok");
+  for (const std::string_view kind : lease_kinds) {
+    SCOPED_TRACE(kind);
+    result<lease> held = acquire_manual(locks_, kind);
+    ASSERT_EQ(outcome_of(held), "ok");
+    for (const bool releases : {false, true}) {
+      stall_and_die(10 * sec);
+      world_.pass(3 * sec);
+      EXPECT_EQ(releases ? outcome_of(held->release()) : outcome_of(held->renew()), "ok");
+    }
+    world_.pass(5 * sec);
   }
 }
 
@@ -209,6 +228,31 @@ TEST_P(a_lease_at_risk, counts_until_its_release_is_confirmed) {
   ASSERT_NE(outcome_of(held->release()), "ok");
   world_.pass(3 * sec);
   for (const server& s : world_.nodes.servers()) EXPECT_TRUE(s.is_free(0));
+}
+
+// A single lease that stayed in the count would rule out patience for the rest of a manager's life.
+TEST_P(a_lease_at_risk, no_longer_counts_however_it_has_ended) {
+  for (const std::string_view kind : lease_kinds) {
+    for (const std::string_view end : {"release", "release_after", "detach", "expiry"}) {
+      SCOPED_TRACE(std::string(kind) + ", " + std::string(end));
+      result<lease> held = acquire_manual(locks_, kind);
+      ASSERT_EQ(outcome_of(held), "ok");
+      for (server& s : world_.nodes.servers()) s.stopped = world_.run.now() + 5 * sec;
+      ASSERT_NE(outcome_of(held->renew()), "ok");
+      if (end == "release") std::ignore = held->release();
+      if (end == "release_after") std::ignore = held->release_after(1s);
+      if (end == "detach") std::ignore = held->detach();
+      world_.pass(65 * sec);
+      ASSERT_FALSE(held->held());
+      world_.nodes.servers()[0].lag = 1'500 * ms;
+      world_.pass(8 * sec);
+      const std::size_t made = world_.connections();
+      world_.pass(6 * sec);
+      EXPECT_EQ(world_.connections(), made);
+      world_.heal();
+      world_.pass(5 * sec);
+    }
+  }
 }
 
 TEST_P(a_lease_at_risk, no_longer_counts_once_it_is_renewed_or_over) {
