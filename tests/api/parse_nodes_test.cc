@@ -268,6 +268,13 @@ TEST(any_private_key, is_refused_as_a_node_without_being_shown) {
   }
 }
 
+TEST(a_pem_key, is_not_taken_for_the_flags_of_redis_cli) {
+  for (const char* key : {"-----BEGIN PRIVATE KEY-----\nZq77\n-----END PRIVATE KEY-----\n",
+                          "\"-----BEGIN EC PRIVATE KEY----- Zq77 -----END EC PRIVATE KEY-----\""}) {
+    EXPECT_EQ(parsed(key), "invalid argument: node 1: node URI: the host looks like a key");
+  }
+}
+
 TEST(a_long_name, is_not_taken_for_a_key) {
   const std::string label(63, 'A');
   EXPECT_EQ(parsed(label), "<" + label + ":6379>");

@@ -241,8 +241,8 @@ word_list cli_arguments(std::string_view text) {
   if (name != words.end()) words.erase(words.begin(), name + 1);
   std::erase(words, "\\");
   if (words.size() < 2 || !words.front().starts_with('-')) return {};
-  // A YAML list has dashes too.
-  return words.front() == "-" ? word_list{} : words;
+  // A YAML list and a key in PEM start with dashes too.
+  return words.front() == "-" || words.front().starts_with("---") ? word_list{} : words;
 }
 
 // The meaning of a flag of redis-cli, if it takes a value.
