@@ -145,7 +145,10 @@ it_blames_no_node_for_a_client_without_descriptors() {
     (ulimit -n "$limit" && exec "$redlock" doctor) >>"$scratch/doctor" 2>&1 || true
   done
   expect_line "$scratch/acquire" 'cannot connect: Too many open files, so close files in this process'
-  grep -A1 'cannot connect: Too many open files$' "$scratch/doctor" | grep -e '->' >"$scratch/fixes"
+  # A finding's fix comes after the lines of the other nodes that share the finding.
+  grep -v ' likewise$' "$scratch/doctor" >"$scratch/findings"
+  grep -A1 'cannot connect: Too many open files$' "$scratch/findings" | grep -e '->' >"$scratch/fixes" ||
+    fail "doctor names no lack of descriptors: $(cat "$scratch/doctor")"
   if grep -v 'ulimit -n' "$scratch/fixes"; then fail "doctor blames a node"; fi
 }
 
