@@ -179,7 +179,17 @@ TEST_P(a_dead_route, has_at_most_three_connections_for_each_link) {
 
 INSTANTIATE_TEST_SUITE_P(on, a_dead_route, ::testing::ValuesIn(all_deployments));
 
-using a_lease_at_risk = a_dead_route;
+class a_lease_at_risk : public a_dead_route {
+ protected:
+  // A patient client stops making new connections to a server that always answers late.
+  void expect_patience() {
+    world_.nodes.servers()[0].lag = 1'500 * ms;
+    world_.pass(4 * sec);
+    const std::size_t made = world_.connections();
+    world_.pass(6 * sec);
+    EXPECT_EQ(world_.connections(), made);
+  }
+};
 
 constexpr std::array<std::string_view, 7> lease_kinds{"plain", "fenced", "shared", "permit",
                                                       "owner", "set",    "adopted"};
@@ -244,15 +254,23 @@ TEST_P(a_lease_at_risk, no_longer_counts_however_it_has_ended) {
       if (end == "detach") std::ignore = held->detach();
       world_.pass(65 * sec);
       ASSERT_FALSE(held->held());
-      world_.nodes.servers()[0].lag = 1'500 * ms;
-      world_.pass(8 * sec);
-      const std::size_t made = world_.connections();
-      world_.pass(6 * sec);
-      EXPECT_EQ(world_.connections(), made);
+      expect_patience();
       world_.heal();
       world_.pass(5 * sec);
     }
   }
+}
+
+// The manager keeps a lost lease's session until the lease would have expired.
+TEST_P(a_lease_at_risk, no_longer_counts_once_its_keys_are_gone) {
+  result<lease> held = acquire_manual(locks_, "plain");
+  ASSERT_EQ(outcome_of(held), "ok");
+  for (server& s : world_.nodes.servers()) s.stopped = world_.run.now() + 3 * sec;
+  ASSERT_NE(outcome_of(held->renew()), "ok");
+  for (server& s : world_.nodes.servers()) s.lose_locks();
+  world_.pass(5 * sec);
+  ASSERT_EQ(held->renew().error().code(), errc::lost);
+  expect_patience();
 }
 
 TEST_P(a_lease_at_risk, no_longer_counts_once_it_is_renewed_or_over) {
@@ -262,11 +280,7 @@ TEST_P(a_lease_at_risk, no_longer_counts_once_it_is_renewed_or_over) {
   for (server& s : world_.nodes.servers()) s.stopped = world_.run.now() + 25 * sec;
   world_.pass(27 * sec);
   ASSERT_TRUE(renewed->held() && !lost->held());
-  world_.nodes.servers()[0].lag = 1'500 * ms;
-  world_.pass(4 * sec);
-  const std::size_t made = world_.connections();
-  world_.pass(6 * sec);
-  EXPECT_EQ(world_.connections(), made);
+  expect_patience();
 }
 
 INSTANTIATE_TEST_SUITE_P(on, a_lease_at_risk, ::testing::Values(deployment_kind::standalone));
