@@ -34,7 +34,7 @@ HYPOTHESES = {
     "assume_true_uptime": Source(test="check_that_a_restart_shows"),
     "assume_no_command_crosses_a_restart": Source(
         ("Each connection leads to one Redis",), test="check_that_a_crash_closes_connections"),
-    "assume_durable_keeps_data": Source(("A node with `durable=1`",), test="broken_assumptions"),
+    "assume_durable_keeps_data": Source(("If a node has `durable=1`",), test="broken_assumptions"),
     "assume_durable_after_the_guard": Source(
         reason="The manual's procedures, event 5 of the promise, wait that long. Only with a "
                "drift_factor near 0 is their guard time shorter, by at most 2 ms."),
