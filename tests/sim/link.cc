@@ -85,6 +85,7 @@ real link::last_silent_for(ns span) const noexcept {
 }
 
 real link::set_up_timed_out_at(ns span) const noexcept {
+  if (!has_only_set_up_) return -1;
   real end = is_setting_up() ? run_.now() : set_up_steps_.back();
   for (auto step = set_up_steps_.rbegin(); step != set_up_steps_.rend(); end = *step++) {
     if (end - *step >= span) return *step + span;

@@ -78,7 +78,8 @@ class link final : public testing::transport, private testing::memory_node::peer
     return is_open_ && has_sent_ && has_only_set_up_ && (unanswered_ != 0 || !unsent_.empty());
   }
   // Returns when the set-up had last been waiting for a reply for `span`, or -1 if it never had. A
-  // client may keep a connection open after such a timeout (A8).
+  // client may keep a connection open after such a timeout (A8). If it has sent any other command,
+  // it has not abandoned the set-up, and the result is -1 too.
   [[nodiscard]] real set_up_timed_out_at(ns span) const noexcept;
 
  private:

@@ -450,6 +450,19 @@ TEST_P(an_unreachable_node, must_not_be_reported_once_its_overdue_set_up_has_suc
   EXPECT_EQ(verdict(), has_succeeded ? "release wrongly shows a node as unreachable" : "");
 }
 
+TEST_P(an_unreachable_node, must_not_be_reported_for_an_overdue_set_up_that_the_client_has_kept) {
+  const bool is_used = GetParam();
+  options_.hung_timeout = 10 * options_.connect_timeout;
+  path& over = host_.paths.at(0);
+  over.blocked_out = run_.now() + options_.connect_timeout.count() * 2;
+  over.links.push_back(std::make_shared<link>(run_, over, deaf_port()));
+  over.links.back()->send("*1\r\n$4\r\nINFO\r\n");
+  pass(options_.connect_timeout.count() * 5 / 2);
+  if (is_used) over.links.back()->send("*1\r\n$4\r\nPING\r\n");
+  report_it();
+  EXPECT_EQ(verdict(), is_used ? "release wrongly shows a node as unreachable" : "");
+}
+
 INSTANTIATE_TEST_SUITE_P(sim, an_unreachable_node, ::testing::Bool());
 
 class an_unreachable_cluster_master : public an_unreachable_node {
