@@ -489,8 +489,8 @@ class WaitingForTheForeground(ScriptCase):
     def start_stopped(self, step: str, *options: str, around: str = "") -> int:
         """Returns the id of the outermost redlock, which leads its group."""
         job = self.job(step, "--ttl=1m", "--kill-after=5s", *options)
-        # bash's `wait -f` does not return when the job stops.
-        script = f"set -m; {around} {job} & echo $! >ready; read x <gate; wait -f $!"
+        # `wait` would return when the job stops, so the gate stays shut until the job has ended.
+        script = f"set -m; {around} {job} & echo $! >ready; read x <gate; wait $!"
         self.start_script(script, "bash")
         await_true(lambda: status_field(self.number("ready"), "State") == "T")
         return self.number("ready")
