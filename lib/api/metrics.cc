@@ -1,4 +1,4 @@
-// The buckets of a histogram.
+// The buckets and the sum of a histogram.
 
 #include "redlock/metrics.h"
 
@@ -10,7 +10,17 @@ void histogram::add(std::chrono::nanoseconds d) noexcept {
   std::size_t bucket = 0;  // one by one, since most durations are short
   while (bucket < bounds.size() && bounds[bucket] < d) ++bucket;
   ++counts_[bucket];
-  sum_ += d;
+  if (__builtin_add_overflow(sum_, d.count(), &sum_)) wraps_ += d.count() > 0 ? 1 : -1;
+}
+
+std::chrono::nanoseconds histogram::sum() const noexcept {
+  if (wraps_ == 0) return std::chrono::nanoseconds{sum_};
+  return wraps_ > 0 ? std::chrono::nanoseconds::max() : std::chrono::nanoseconds::min();
+}
+
+std::chrono::duration<double> histogram::wide_sum() const noexcept {
+  const double exact = static_cast<double>(sum_) + (static_cast<double>(wraps_) * 0x1p64);
+  return std::chrono::duration<double, std::nano>{exact};
 }
 
 std::uint64_t histogram::total() const noexcept {

@@ -98,6 +98,20 @@ TEST(AHistogram, CountsEachDurationUnderTheNextBound) {
   EXPECT_EQ(h.sum(), 200'000'200'002ns);
 }
 
+TEST(a_histogram, saturates_its_sum_while_the_wide_sum_keeps_growing) {
+  constexpr std::chrono::seconds century = std::chrono::years{100};
+  for (const int sign : {1, -1}) {
+    const auto limit = sign > 0 ? std::chrono::nanoseconds::max() : std::chrono::nanoseconds::min();
+    histogram h;
+    for (int count = 1; count <= 30; ++count) {
+      h.add(sign * century);
+      const auto exact = sign * count * century;
+      EXPECT_EQ(h.sum(), count < 3 ? std::chrono::nanoseconds{exact} : limit);
+      EXPECT_DOUBLE_EQ(h.wide_sum().count(), static_cast<double>(exact.count()));
+    }
+  }
+}
+
 TEST(an_event, of_a_node_that_is_down_gives_the_remedy_for_its_trouble) {
   event e{.kind = event_kind::node_down};
   e.node.node = "a:1";

@@ -208,7 +208,7 @@ class prometheus_families {
     using seconds = std::chrono::duration<double>;
     metric m = labelled(std::move(own));
     m.histogram.sample_count = h.total();
-    m.histogram.sample_sum = seconds(h.sum()).count();
+    m.histogram.sample_sum = h.wide_sum().count();
     std::uint64_t so_far = 0;
     for (std::size_t i = 0; i < h.counts().size(); ++i) {
       so_far += h.counts()[i];
