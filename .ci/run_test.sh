@@ -5,6 +5,7 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 mkdir -p "$work"/clone/{.ci,tools}
 cp "$(dirname "$0")"/{run,stages.txt} "$work/clone/.ci"
+cp "$(dirname "$0")/../tools/signals.sh" "$work/clone/tools"
 cd "$work"
 ln -s /bin/true clone/tools/packages.sh
 ln -s /bin/true clone/tools/check

@@ -10,6 +10,7 @@
 #include "tests/support/candidates.h"
 #include "tests/support/eventually.h"
 #include "tests/support/masters.h"
+#include "tests/support/signals.h"
 
 namespace redlock::bench {
 namespace {
@@ -31,7 +32,7 @@ void takeover(benchmark::State& state, int signal) {
       return state.SkipWithError("the leader did not renew its lease");
     }
     const clock::time_point signalled = clock::now();
-    ::kill(term.leader, signal);
+    live::send_signal(term.leader, signal);
     times_ms.push_back(
         fractional_ms(all.await_leader(term.leader).from.load() - signalled).count());
     state.SetIterationTime(times_ms.back() / 1000);

@@ -7,6 +7,8 @@
 # Each step states what must be so, and the script fails at the first that is not. Nothing here is
 # acted: the clients are `redlock run`, the masters real servers, killed with SIGKILL.
 set -euo pipefail
+# shellcheck source=tools/signals.sh
+. "$(dirname "$0")/signals.sh"
 export LC_ALL=C
 
 readonly ttl_ms=1000
@@ -96,34 +98,28 @@ status() { timeout 10 redlock status $resource >"$DEMO_DIR/status.log" 2>&1; }
 # --- Masters ----------------------------------------------------------------------------------------
 
 server=$(command -v redis-server || command -v valkey-server)
-restarted=()
 
 port_of() { sed -n 's/^port //p' "$REDLOCK_SANDBOX/$1/server.conf"; }
 answers() { timeout 1 bash -c 'exec 3<>/dev/tcp/127.0.0.1/'"$(port_of "$1")" 2>/dev/null; }
 is_gone() { ! answers "$1"; }
 
 kill_master() {
-  kill -KILL "$(cat "$REDLOCK_SANDBOX/$1/pid")"
+  send_signal KILL "$(cat "$REDLOCK_SANDBOX/$1/pid")"
   until_so 2000 is_gone "$1" || fail "master $1 survives SIGKILL"
 }
 
 start_master() {
   "$server" "$REDLOCK_SANDBOX/$1/server.conf" >>"$REDLOCK_SANDBOX/$1/log" 2>&1 </dev/null &
-  restarted+=($!)
-  disown  # or the shell reports how it ended
 }
 
 # --- The story --------------------------------------------------------------------------------------
 
-all_have_ended() {
-  local name
-  for name in "${!client[@]}"; do has_ended "$name" || return 1; done
-}
+all_have_ended() { [ -z "$(jobs -pr)" ]; }
 
 clean_up() {
-  kill -TERM "${client[@]}" 2>/dev/null || true
+  signal_jobs TERM
   until_so 5000 all_have_ended || true
-  kill -KILL "${client[@]}" "${restarted[@]}" 2>/dev/null || true
+  signal_jobs KILL
   rm -rf "$DEMO_DIR"
 }
 
@@ -173,7 +169,6 @@ say "${holder^} was told $told_after ms later, by SIGTERM to its work:"
 until_so 5000 has_ended $holder || fail "$holder goes on"
 ended=0
 wait "${client[$holder]}" || ended=$?
-unset "client[$holder]"
 show "$DEMO_DIR/$holder.log"
 [ $ended = 74 ] || fail "$holder ended with $ended, not with 74 for a lost lock"
 pause $((ttl_ms / 2))
@@ -188,9 +183,8 @@ say "${waiter^} is in. redlock status $resource:"
 status || fail "the lock is not held"
 show "$DEMO_DIR/status.log"
 
-kill -TERM "${client[$waiter]}"
+send_signal TERM "${client[$waiter]}"
 until_so 5000 has_ended $waiter || fail "$waiter does not end"
-unset "client[$waiter]"
 free=0
 status || free=$?
 [ $free = 1 ] || fail "the lock is not free after all is done"

@@ -13,6 +13,7 @@ from pathlib import Path
 
 from live import ask, wait_until
 from sandboxes import SandboxServer, run_sandbox
+from signals import send_signal
 
 SERVER = os.environ.get("REDLOCK_TEST_SERVER", "redis-server")
 USER = "locker on >secret ~* &* +@all"
@@ -51,7 +52,8 @@ class Server(SandboxServer):
             return probe.connect_ex(("127.0.0.1", self.port)) == 0
 
     def kill(self) -> None:
-        os.kill(self.pid, signal.SIGKILL)
+        send_signal(self.pid, signal.SIGKILL)
+        self.pid = 0  # Another process may get its ID.
         self.admin = None
         wait_until(lambda: not self.listens(), "the server has ended")
 

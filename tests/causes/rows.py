@@ -1,6 +1,5 @@
 """The rows of the table of causes: each fault, what the reports must say of it, and its repair."""
 
-import os
 import re
 import signal
 import subprocess
@@ -10,6 +9,7 @@ from dataclasses import dataclass
 from certificates import certify
 from deployment import SERVER, USER, Deployment, Skip
 from front import answer_in_http, front, relay
+from signals import send_signal
 
 Step = Callable[[Deployment], object]
 EVERYWHERE = "standalone sentinel cluster"
@@ -61,8 +61,8 @@ def acl(rules: str) -> Step:
     return orders(f"ACL SETUSER locker {rules}")
 
 
-def signals(number: int) -> Step:
-    return lambda d: [os.kill(master.pid, number) for master in d.masters]
+def signal_masters(number: int) -> Step:
+    return lambda d: [send_signal(master.pid, number) for master in d.masters]
 
 
 def uris(pattern: str = "^", replacement: str = "") -> Step:
@@ -217,7 +217,7 @@ ROWS = [
         lambda d: [m.start() for m in d.masters],
         "Connection refused", DOCTOR, f"Connection refused -> {LIKELY}a stopped server",
         meanwhile=RESTARTING),
-    Row("silent", signals(signal.SIGSTOP), signals(signal.SIGCONT),
+    Row("silent", signal_masters(signal.SIGSTOP), signal_masters(signal.SIGCONT),
         "reply is overdue|not answer in time|no reply", f"{LIKELY}a frozen or busy server",
         f"in time -> {LIKELY}a frozen", quick_on=""),
     # The name is too long for DNS, so that no query is sent.

@@ -9,6 +9,7 @@
 
 #include "faults.h"
 #include "support/eventually.h"
+#include "support/signals.h"
 
 namespace redlock::fault {
 namespace {
@@ -65,9 +66,9 @@ std::function<void()> make_busy(redis_server& node) {
 std::function<void()> slow_down(const redis_server& node) {
   auto brake = std::make_shared<std::jthread>([pid = node.pid()](const std::stop_token& stop) {
     while (!stop.stop_requested()) {
-      ::kill(pid, SIGSTOP);
+      live::send_signal(pid, SIGSTOP);
       std::this_thread::sleep_for(std::chrono::milliseconds{90});
-      ::kill(pid, SIGCONT);
+      live::send_signal(pid, SIGCONT);
       std::this_thread::sleep_for(std::chrono::milliseconds{10});
     }
   });

@@ -14,6 +14,7 @@
 
 #include "ground.h"
 #include "support/eventually.h"
+#include "support/signals.h"
 #include "support/sockets.h"
 #include "vitals.h"
 
@@ -49,7 +50,7 @@ class a_vigil : public testing::Test {
 TEST_F(a_vigil, sees_nothing_where_nothing_is_wrong) { EXPECT_TRUE(sees_nothing()); }
 
 TEST_F(a_vigil, sees_a_client_that_ended) {
-  ::kill(ground_.clients[3].pid(), SIGTERM);
+  live::send_signal(ground_.clients[3].pid(), SIGTERM);
   EXPECT_TRUE(sees_something({}));
 }
 
@@ -57,11 +58,11 @@ TEST_F(a_vigil, sees_a_client_that_ended) {
 TEST_F(a_vigil, sees_a_client_that_hangs_in_a_call) {
   client& one = ground_.clients[0];
   ASSERT_TRUE(eventually([&] {
-    ::kill(one.pid(), SIGSTOP);
+    live::send_signal(one.pid(), SIGSTOP);
     siginfo_t stopped{};  // until it has stopped, the client can still leave its call
     ::waitid(P_PID, static_cast<id_t>(one.pid()), &stopped, WSTOPPED | WEXITED | WNOWAIT);
     if (one.written().under_way != static_cast<std::uint32_t>(call::none)) return true;
-    ::kill(one.pid(), SIGCONT);
+    live::send_signal(one.pid(), SIGCONT);
     return false;
   }));
   EXPECT_TRUE(sees_something({.late = 100ms}));

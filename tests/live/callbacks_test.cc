@@ -11,6 +11,7 @@
 #include <thread>
 
 #include "support/live.h"
+#include "support/signals.h"
 
 namespace redlock::live {
 namespace {
@@ -209,11 +210,12 @@ TEST(a_completion, that_forks_leaves_its_parent_all_it_has) {
     if (forked != 0) child = forked;
   });
   ASSERT_TRUE(eventually([&] { return child != 0; }));
+  EXPECT_GT(child, 0) << "fork() failed";
   EXPECT_TRUE(keeps_being_renewed(mine));
   EXPECT_EQ(locks.metrics().failed_renewals, 0U);
   for (const node_status& n : locks.nodes()) EXPECT_EQ(n.connects, 1U);
   enough.request_stop();
-  ::kill(child, SIGKILL);
+  ASSERT_EQ(send_signal(child, SIGKILL), 0);
   ::waitpid(child, nullptr, 0);
 }
 

@@ -13,6 +13,7 @@
 #include "support/proxy.h"
 #include "support/redis_server.h"
 #include "support/sharding_proxy.h"
+#include "support/signals.h"
 #include "support/temp_dir.h"
 
 namespace redlock::live {
@@ -232,6 +233,16 @@ TEST(a_sharding_proxy, can_reject_scripts_with_keys_of_different_slots) {
   EXPECT_EQ(c.ask({"EVAL", "return'ran'", "2", "foo", "bar"}), "-ERR no");
   EXPECT_EQ(c.ask({"EVAL", "return'ran'", "2", "foo", "{foo}bar"}), "$3");
   EXPECT_EQ(c.read_until(), "ran");
+}
+
+TEST(send_signal, reaches_only_a_child_that_has_not_been_reaped) {
+  const auto error_for = [](pid_t pid) { return send_signal(pid, 0) == 0 ? 0 : errno; };
+  process child({"sleep", "100"});
+  EXPECT_EQ(error_for(child.pid()), 0);
+  for (const pid_t pid : {1, 0, -1, -::getpgrp()}) EXPECT_EQ(error_for(pid), EINVAL) << pid;
+  EXPECT_NE(error_for(::getppid()), 0);
+  child.kill();
+  EXPECT_EQ(error_for(child.pid()), ECHILD);
 }
 
 }  // namespace

@@ -6,6 +6,7 @@
 #include "support/candidates.h"
 #include "support/live.h"
 #include "support/paths.h"
+#include "support/signals.h"
 
 namespace redlock::live {
 namespace {
@@ -38,7 +39,7 @@ class three_candidates : public testing::TestWithParam<int> {
   // Terminates the other leaders until `former` leads again.
   void expect_to_lead_again(pid_t former) {
     for (pid_t leader = all.await_leader(former).leader; leader != former;) {
-      ASSERT_EQ(::kill(leader, SIGTERM), 0);
+      ASSERT_EQ(send_signal(leader, SIGTERM), 0);
       EXPECT_EQ(all[leader].wait(), 0);
       leader = all.await_leader(leader).leader;
     }
@@ -52,7 +53,7 @@ class three_candidates : public testing::TestWithParam<int> {
 TEST_P(three_candidates, replace_a_leader_that_is_terminated_or_killed) {
   pid_t leader = all.await_leader().leader;
   for (const int signal : {SIGTERM, SIGKILL, SIGTERM, SIGTERM, SIGKILL, SIGTERM}) {
-    ASSERT_EQ(::kill(leader, signal), 0);
+    ASSERT_EQ(send_signal(leader, signal), 0);
     EXPECT_EQ(all[leader].wait(), signal == SIGTERM ? 0 : 128 + SIGKILL);
     leader = all.await_leader(leader).leader;
     start_one();
@@ -87,7 +88,7 @@ TEST(thirty_candidates, lead_one_after_the_other_with_two_of_five_nodes_dead) {
   for (std::size_t i = 0; i < 30; ++i) {
     leader = all.await_leader(leader).leader;
     if (i == 10 || i == 20) nodes[i / 10].kill();
-    ASSERT_EQ(::kill(leader, SIGTERM), 0);
+    ASSERT_EQ(send_signal(leader, SIGTERM), 0);
   }
   EXPECT_EQ(first_violation(all.log()), "");
 }

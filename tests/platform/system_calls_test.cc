@@ -20,6 +20,7 @@
 #include "platform/uv/alarm.h"
 #include "platform/uv/resolver.h"
 #include "redlock/detail/descriptor_latch.h"
+#include "support/signals.h"
 
 namespace redlock::platform::uv {
 namespace {
@@ -55,7 +56,7 @@ TEST(a_descriptor_latch, works_while_a_forked_child_has_copies_of_its_descriptor
   }
   latch.set();
   EXPECT_TRUE(is_readable(fd));
-  ::kill(child, SIGKILL);
+  live::send_signal(child, SIGKILL);
   ::waitpid(child, nullptr, 0);
   ::close(fd);
 }

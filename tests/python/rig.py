@@ -1,7 +1,6 @@
 """Servers and child programs for the tests of the Python package. `redlock` must be in PATH."""
 
 import contextlib
-import os
 import signal
 import socket
 import subprocess
@@ -14,6 +13,7 @@ from pathlib import Path
 import redlock_native
 from live import ask, wait_until
 from sandboxes import SandboxServer, run_sandbox
+from signals import send_signal
 
 ROOT = Path(__file__).resolve().parents[2]
 PATIENCE = 60  # seconds; only a failing test waits so long
@@ -53,11 +53,11 @@ class Sandbox:
     def stopped(self, count):
         try:
             for pid in self.pids[:count]:
-                os.kill(pid, signal.SIGSTOP)
+                send_signal(pid, signal.SIGSTOP)
             yield
         finally:
             for pid in self.pids[:count]:
-                os.kill(pid, signal.SIGCONT)
+                send_signal(pid, signal.SIGCONT)
 
 
 @contextlib.contextmanager

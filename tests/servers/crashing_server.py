@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import Any, BinaryIO
 
 from live import wait_until
+from signals import send_signal
 
 PROGRAM = os.environ.get("REDLOCK_TEST_SERVER", "redis-server")
 
@@ -90,7 +91,7 @@ class Server(contextlib.ExitStack):
     def crash(self) -> None:
         """Also kills a child that is rewriting the AOF."""
         if self.process.returncode is None:
-            os.killpg(self.process.pid, signal.SIGKILL)
+            send_signal(self.process.pid, signal.SIGKILL, group=True)
             self.process.wait()
 
     def aof(self) -> Path:

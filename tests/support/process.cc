@@ -12,6 +12,8 @@
 #include <ctime>
 #include <system_error>
 
+#include "signals.h"
+
 namespace redlock::live {
 namespace {
 
@@ -114,7 +116,7 @@ bool process::ended() {
 void process::kill() noexcept {
   if (status_) return;
   killed_ = true;
-  ::kill(pid_, SIGKILL);  // not yet reaped, so the pid is still its own
+  send_signal(pid_, SIGKILL);
   int status = 0;
   wait_for(pid_, &status, 0);
   status_ = exit_code(status);
@@ -123,7 +125,7 @@ void process::kill() noexcept {
 
 void process::stop() {
   if (ended() || stopped_) return;
-  checked(::kill(pid_, SIGSTOP), "SIGSTOP");
+  checked(send_signal(pid_, SIGSTOP), "SIGSTOP");
   int status = 0;
   wait_for(pid_, &status, WUNTRACED);
   if (WIFSTOPPED(status)) {
@@ -135,7 +137,7 @@ void process::stop() {
 
 void process::cont() {
   if (ended()) return;
-  checked(::kill(pid_, SIGCONT), "SIGCONT");
+  checked(send_signal(pid_, SIGCONT), "SIGCONT");
   stopped_ = false;
 }
 

@@ -28,7 +28,8 @@ target_compile_definitions(tool_tests PRIVATE REDLOCK_TOOL="$<TARGET_FILE:redloc
 redlock_compile_in_large_units(diagnosis_test tool_tests)
 
 add_test(NAME tool_harness COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/harness_test.sh /bin/true)
-set_tests_properties(tool_harness PROPERTIES LABELS unit TIMEOUT 60)
+add_test(NAME own_signals COMMAND ${PROJECT_SOURCE_DIR}/tests/support/signals_test.py)
+set_tests_properties(tool_harness own_signals PROPERTIES LABELS unit TIMEOUT 60)
 
 foreach(subject cluster completion doctor job list lost_lease nested nodes one_name run sentinel
     shared_name status sandbox token warnings)

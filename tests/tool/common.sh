@@ -6,6 +6,10 @@
 # command under test with `expect` or `answers`. It never awaits that command's exit code, because
 # that would hide a wrong answer.
 
+SIGNALS=$(realpath "$(dirname "${BASH_SOURCE[0]}")/../../tools/signals.sh")
+# shellcheck source=tools/signals.sh
+. "$SIGNALS"
+
 readonly patience=60  # seconds; only a failing test ever waits so long
 readonly start="$SECONDS"
 
@@ -89,7 +93,7 @@ node_ports() { tr , '\n' <<<"$REDLOCK_NODES" | sed 's/.*://; s/?.*//'; }
 
 kill_servers() {
   local n
-  for n in "$@"; do kill -KILL "$(server_pid "$n")"; done
+  for n in "$@"; do send_signal KILL "$(server_pid "$n")"; done
   for n in "$@"; do await gone "$(server_pid "$n")"; done
 }
 
@@ -127,7 +131,6 @@ main() {
 }
 
 clean_up() {
-  local child
-  for child in $(jobs -p); do kill "$child" 2>/dev/null || true; done
+  signal_jobs TERM
   rm -rf "$scratch"
 }

@@ -6,7 +6,7 @@ here=$(dirname "$(realpath "$0")")
 # shellcheck source=common.sh
 . "$here/common.sh"
 ulimit -c 0
-export WORKER=$here/worker.sh
+export SIGNALS WORKER=$here/worker.sh
 launcher=(env --default-signal)
 
 # Runs SCRIPT under the lock, in the background and in a fresh directory.
@@ -64,44 +64,45 @@ expect_drain() {  # EXIT_CODE WORKER...
 it_holds_the_lock_while_workers_drain() {
   start_job '"$WORKER" a drain & (setsid "$WORKER" b drain &); wait'
   await_started a b
-  kill -TERM "$holder"
+  send_signal TERM "$holder"
   expect_drain 143 a b
 }
 
 it_waits_for_workers_when_cmd_traps_the_signal() {
   start_job 'trap "exit 0" TERM; "$WORKER" a drain & wait'
   await_started a
-  kill -TERM "$holder"
+  send_signal TERM "$holder"
   expect_drain 0 a
 }
 
 it_terminates_background_workers_that_ignore_sigint() {
   start_job 'trap "exit 3" INT; (trap "" INT; exec "$WORKER" a drain) & wait'
   await_started a
-  kill -INT "$holder"
+  send_signal INT "$holder"
   expect_drain 3 a
 }
 
 it_ends_the_workers_of_a_killed_cmd() {
   start_job '"$WORKER" a drain & wait'
   await_started a
-  kill -KILL "$(pid_of cmd)"
+  send_signal KILL "$(pid_of cmd)"
   expect_drain 137 a
 }
 
 it_signals_a_nested_job_once() {
   REDLOCK=$redlock start_job '"$REDLOCK" run --wait 30s inner -- "$WORKER" a drain & wait'
   await_started a
-  kill -TERM "$holder"
+  send_signal TERM "$holder"
   expect_drain 143 a
 }
 
 it_continues_stopped_processes_so_that_they_can_end() {
   start_job 'setsid "$WORKER" a drain & wait'
   await_started a
-  kill -STOP "$(pid_of a)" "$(pid_of cmd)" "$(pid_of parent)"
+  send_signal STOP "$(pid_of a)" "$(pid_of cmd)"
+  signal_descendant STOP "$(pid_of parent)" $$
   await is_stopped "$(pid_of a)"
-  kill -TERM "$holder"
+  send_signal TERM "$holder"
   expect_drain 143 a
 }
 
@@ -111,7 +112,7 @@ it_forwards_every_terminating_signal() {
     while [ -e ready ]; do sleep 0.05; done; exit 0'
   await test -e ready
   for signal in $signals; do
-    kill -s "$signal" "$holder"
+    send_signal "$signal" "$holder"
     await test -e "$signal"
   done
   rm ready
@@ -119,14 +120,14 @@ it_forwards_every_terminating_signal() {
 }
 
 it_takes_a_signal_to_the_parent_of_cmd_as_its_own() {
-  start_job 'kill -TERM $PPID; exec "$WORKER" a' --hold-at-least 1h
+  start_job '. "$SIGNALS"; signal_descendant TERM $PPID '$$'; exec "$WORKER" a' --hold-at-least 1h
   expect_exit 143
 }
 
 it_leaves_a_daemon_after_a_normal_exit() {
   start_job 'trap "exit 0" USR1; setsid "$WORKER" a drain & wait'
   await_started a
-  kill -USR1 "$holder"
+  send_signal USR1 "$holder"
   expect_exit 0
   expect_untouched a
   start_job '"$WORKER" a drain & until [ -s a.pid ]; do sleep 0.05; done; exit 3'
@@ -141,7 +142,7 @@ it_signals_cmd_alone_and_terminates_the_workers_that_it_leaves() {
   await_started a
   local signal
   for signal in HUP TERM; do
-    kill -s "$signal" "$holder"
+    send_signal "$signal" "$holder"
     await test -e "$signal"
   done
   expect_untouched a
@@ -167,10 +168,10 @@ it_steers_and_terminates_a_daemon_that_it_waits_for() {
     --wait-for-children --signal-command-only
   await_started a
   await test ! -e "/proc/$(pid_of cmd)"
-  kill -HUP "$holder"
+  send_signal HUP "$holder"
   await test -e HUP
   expect_untouched a
-  kill -TERM "$holder"
+  send_signal TERM "$holder"
   expect_drain 143 a
 }
 
@@ -181,7 +182,7 @@ it_reports_children_that_a_forwarded_signal_ends() {
     start_job 'setsid -f "$WORKER" a' --wait-for-children --once-per 10m
     await_started a
     await test ! -e "/proc/$(pid_of cmd)"
-    kill "-$signal" "$holder"
+    send_signal "$signal" "$holder"
     expect_exit $((128 + $(kill -l "$signal")))
   done
 }
@@ -193,7 +194,7 @@ it_reports_a_child_that_traps_a_hangup_only_if_it_fails() {
       while [ -e a.pid ]; do read -rt 1 <>idle; done) &' --wait-for-children
     await_started a
     await test ! -e "/proc/$(pid_of cmd)"
-    kill -HUP "$holder"
+    send_signal HUP "$holder"
     expect_exit $((code * 129))
   done
 }
@@ -203,13 +204,13 @@ it_reports_killed_children_although_cmd_traps_the_signal() {
   for signal in HUP TERM QUIT; do
     start_job 'trap "exit 0" '$signal'; ("$WORKER" a &); "$WORKER" b' --wait-for-children
     await_started a b
-    kill "-$signal" "$holder"
+    send_signal "$signal" "$holder"
     expect_exit $((128 + $(kill -l "$signal")))
   done
 }
 
 it_ignores_a_helper_that_the_job_itself_kills() {
-  start_job 'kill "$("$WORKER" a >/dev/null & echo $!)"' --wait-for-children
+  start_job '. "$SIGNALS"; send_signal TERM "$("$WORKER" a >/dev/null & echo $!)"' --wait-for-children
   expect_exit 0
 }
 
@@ -226,7 +227,7 @@ it_ends_the_whole_job_whatever_it_signals_or_waits_for() {
   expect_ended a
   start_job 'setsid "$WORKER" a &' "${options[@]}" --ttl 1m --key-prefix killed:
   await_started a
-  kill -KILL "$holder"
+  send_signal KILL "$holder"
   await has_ended a
   start_job '"$WORKER" a & wait' "${options[@]}" --ttl 2s
   await_started a
@@ -251,7 +252,7 @@ it_kills_hundreds_of_processes_that_keep_forking() {
       for i in {1..1000}; do setsid sleep 100 & [ $i != 200 ] || : >ready; done; wait) &
     wait' --kill-after 0
   await test -e ready
-  kill -TERM "$holder"
+  send_signal TERM "$holder"
   expect_exit 143
   flock -n alive true || fail "processes are left"
 }
@@ -259,7 +260,7 @@ it_kills_hundreds_of_processes_that_keep_forking() {
 it_ends_the_job_when_it_crashes() {
   start_job '(setsid "$WORKER" a &); "$WORKER" b; true' --ttl 1m
   await_started a b
-  kill -SYS "$holder"
+  send_signal SYS "$holder"
   local name
   for name in a b parent; do await has_ended "$name"; done
 }
@@ -268,17 +269,17 @@ it_ends_the_job_with_the_lease_when_its_process_group_is_killed() {
   launcher=(setsid)
   start_job 'setsid "$WORKER" a drain & wait' --ttl 3s
   await_started a
-  kill -KILL -- "-$holder"
+  send_signal KILL "-$holder"
   await has_ended a  # long before --kill-after
 }
 
 it_ends_the_job_at_the_deadline_when_it_is_stopped() {
   start_job 'setsid "$WORKER" a drain & wait' --ttl 3s --kill-after 100ms
   await_started a
-  kill -STOP "$holder"
+  send_signal STOP "$holder"
   local code=0
   (await has_ended a) || code=$?
-  kill -CONT "$holder"
+  send_signal CONT "$holder"
   [ "$code" = 0 ] || fail "the job outlived the lease"
   expect_exit 74
 }
@@ -286,7 +287,7 @@ it_ends_the_job_at_the_deadline_when_it_is_stopped() {
 it_ends_the_job_when_the_watchdog_dies() {
   start_job '"$WORKER" a drain & (setsid "$WORKER" b drain &); wait'
   await_started a b
-  kill -KILL "$(pid_of parent)"
+  signal_descendant KILL "$(pid_of parent)" $$
   expect_drain 71 a b
   expect_line err 'watchdog process has died'
 }
@@ -295,14 +296,14 @@ it_spares_children_that_it_inherited() {
   launcher=(sh -c '"$WORKER" inherited drain & exec "$@"' sh)
   start_job 'setsid "$WORKER" a & wait'
   await_started a inherited
-  kill -TERM "$holder"
+  send_signal TERM "$holder"
   expect_exit 143
   expect_ended a
   expect_untouched inherited
 
   start_job 'setsid "$WORKER" a & wait'
   await_started a inherited
-  kill -KILL "$(pid_of parent)"
+  signal_descendant KILL "$(pid_of parent)" $$
   expect_exit 71
   expect_ended a
   expect_untouched inherited
@@ -312,13 +313,13 @@ it_reaps_children_that_it_inherited() {
   launcher=(sh -c '"$WORKER" a & "$WORKER" b & exec "$@"' sh)
   start_job 'while [ -e cmd.pid ]; do sleep 0.05; done' --hold-at-least 1h
   await_started a b
-  kill "$(pid_of a)"
+  send_signal TERM "$(pid_of a)"
   await test ! -e "/proc/$(pid_of a)"
   rm cmd.pid
   await has_ended parent
-  kill "$(pid_of b)"
+  send_signal TERM "$(pid_of b)"
   await test ! -e "/proc/$(pid_of b)"
-  kill -TERM "$holder"
+  send_signal TERM "$holder"
   expect_exit 0
 }
 
@@ -381,7 +382,7 @@ it_says_that_a_forwarded_signal_is_refused_and_keeps_the_lock() {
     for script in 'exec "$FOREIGN"' '"$FOREIGN" & wait' 'setsid "$FOREIGN" & wait'; do
       start_job "$script" "$option"
       await_started a
-      kill -TERM "$holder"
+      send_signal TERM "$holder"
       await_refusal
       expect_held
       rm a.pid
@@ -394,7 +395,7 @@ it_says_that_a_signal_has_reached_only_a_part_of_the_group() {
   drop_the_right_to_kill
   start_job 'trap : TERM; "$FOREIGN" & until wait; do :; done'
   await_started a
-  kill -TERM "$(pid_of parent)"
+  signal_descendant TERM "$(pid_of parent)" $$
   await_refusal
   rm a.pid
   expect_exit 0
@@ -407,7 +408,7 @@ it_says_that_a_daemon_refuses_a_signal() {
     start_job 'setsid -f "$FOREIGN"' --wait-for-children "$option"
     await_started a
     await test ! -e "/proc/$(pid_of cmd)"
-    kill -HUP "$holder"
+    send_signal HUP "$holder"
     await_refusal
     rm a.pid
     expect_exit 0
@@ -430,7 +431,7 @@ it_says_that_a_process_survives_in_place_of_a_dead_watchdog() {
   drop_the_right_to_kill
   start_job '"$FOREIGN" & wait'
   await_started a
-  kill -KILL "$(pid_of parent)"
+  signal_descendant KILL "$(pid_of parent)" $$
   await_refusal
   rm a.pid
   expect_exit 71
@@ -442,7 +443,7 @@ it_says_that_a_process_survives_the_command_of_a_sandbox() {
   "${launcher[@]}" "$redlock" sandbox -n 1 -- bash -c '"$FOREIGN" & wait' 2>err &
   holder=$!
   await_started a
-  kill -TERM "$holder"
+  send_signal TERM "$holder"
   expect_exit 143
   await_refusal
 }
@@ -452,7 +453,7 @@ it_reports_no_process_that_a_signal_is_not_meant_for() {
   start_job 'setsid "$FOREIGN" & trap "exit 0" USR1; : >ready; wait'
   await_started a
   await test -e ready
-  kill -USR1 "$holder"
+  send_signal USR1 "$holder"
   expect_exit 0
   ! contains err 'cannot signal' || fail "$(cat err)"
 }
@@ -472,7 +473,7 @@ expect_pipe_closed() {  # [LAUNCHER]
   launcher=(bash -c 'exec "$@" >../pipe 50>&1' bash "$@")
   start_job 'echo hello >&50; exec "$WORKER" a drain >&- 50>&-' --ttl 1m
   await_started a
-  kill -KILL "$holder"
+  send_signal KILL "$holder"
   await gone "$reader"
   ! has_ended a || fail "the pipe was open until the job ended"
   expect_line "$scratch/out" '^hello$'
@@ -524,7 +525,7 @@ it_leaves_the_keys_for_the_period_of_once_per() {
   expect_key_ttl outlasted -2 -2
   start_job 'trap "exit 0" TERM; "$WORKER" a & wait' --once-per 1h --ttl 1m
   await_started a
-  kill -TERM "$holder"
+  send_signal TERM "$holder"
   expect_exit 0
   expect_key_ttl r -2 -2
   expect_line err '--wait with --once-per'

@@ -38,13 +38,13 @@ it_keeps_the_keys_through_signals_and_the_death_of_the_watchdog() {
   lose_the_lease
   expect_kept_key
 
-  kill -INT "$holder"
-  kill -HUP "$holder"
-  kill -TERM "$holder"
+  send_signal INT "$holder"
+  send_signal HUP "$holder"
+  send_signal TERM "$holder"
   await has_logged 2
   expect_kept_key
 
-  kill -KILL "$(cat watchdog.pid)"
+  signal_descendant KILL "$(cat watchdog.pid)" $$
   await contains err 'the watchdog process has died'
   expect_kept_key
 
@@ -57,7 +57,7 @@ it_keeps_the_keys_through_signals_and_the_death_of_the_watchdog() {
 # The watchdog kills an orphaned job shortly before the last expiry, and not at once.
 it_leaves_the_keys_and_lets_the_job_drain_if_it_is_killed() {
   lose_the_lease
-  kill -KILL "$holder"
+  send_signal KILL "$holder"
   expect_end 137 "$holder"
   expect_kept_key
   touch finish

@@ -93,16 +93,16 @@ it_waits_for_a_quorum_but_not_for_a_holder() {
   answers 0 "$redlock" acquire --ttl 1m held
   expect 75 "$redlock" run --wait-for-quorum forever held -- true
   expect 69 "$redlock" acquire --node 127.0.0.1:1 --wait-for-quorum 300ms a
-  kill -STOP "$(server_pid 1)" "$(server_pid 2)"
+  send_signal STOP "$(server_pid 1)" "$(server_pid 2)"
   "$redlock" run --wait-for-quorum 1m --node-timeout 200ms a -- true 2>"$scratch/err" &
   job=$!
   await contains "$scratch/err" 'waiting for a quorum'
-  kill -CONT "$(server_pid 1)" "$(server_pid 2)"
+  send_signal CONT "$(server_pid 1)" "$(server_pid 2)"
   expect_end 0 "$job"
   "$redlock" run --node 127.0.0.1:1 --wait-for-quorum forever a -- true 2>"$scratch/never" &
   job=$!
   await contains "$scratch/never" 'waiting for a quorum'
-  kill "$job"
+  send_signal TERM "$job"
   expect_end 143 "$job"
 }
 

@@ -8,6 +8,7 @@
 #include "support/live.h"
 #include "support/paths.h"
 #include "support/sentinel_group.h"
+#include "support/signals.h"
 #include "support/temp_dir.h"
 #include "tool/run_tool.h"
 
@@ -108,7 +109,7 @@ TEST_F(once_per_on_masters, stops_waiting_at_a_signal) {
   start("--ttl 1m");
   refuse();
   end_job_and_expect_a_wait();
-  EXPECT_TRUE(eventually([&] { return run_->ended() || ::kill(run_->pid(), SIGUSR1) != 0; }));
+  EXPECT_TRUE(eventually([&] { return run_->ended() || send_signal(run_->pid(), SIGUSR1) != 0; }));
   EXPECT_TRUE(finish().is(3, {"may run again early"}));
 }
 

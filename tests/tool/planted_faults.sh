@@ -3,6 +3,8 @@
 # the first is sound, and all others have one fault each. REDLOCK_CLOCK_SHIM is the library that
 # tests/fault/clock_shim.cc makes.
 set -euo pipefail
+# shellcheck source=tools/signals.sh
+. "$(dirname "$0")/../../tools/signals.sh"
 
 if [ -z "${REDLOCK_SANDBOX:-}" ]; then
   exec "$1" sandbox -n 7 -- "$0" "$@"
@@ -27,7 +29,7 @@ restart() {  # NODE SETTING [VARIABLE=VALUE...]
   server=${server%% *}
   echo "$2" >>"$directory/server.conf"
   shift 2
-  kill -KILL "$pid"
+  send_signal KILL "$pid"
   pid=
   while is_up "$node"; do sleep 0.05; done
   until is_up "$node"; do
@@ -35,13 +37,11 @@ restart() {  # NODE SETTING [VARIABLE=VALUE...]
     if [ -z "$pid" ] || ! kill -0 "$pid" 2>/dev/null; then
       env "$@" "$server" "$directory/server.conf" --cluster-port $((10000 + RANDOM % 20000)) >/dev/null 2>&1 &
       pid=$!
-      started[node]=$pid
     fi
     sleep 0.05
   done
 }
-started=()
-trap 'kill "${started[@]}"' EXIT
+trap 'signal_jobs TERM' EXIT
 
 {
   ask 2 CONFIG SET maxmemory-policy allkeys-lru

@@ -47,7 +47,7 @@ it_holds_several_resources_or_none() {
   "$redlock" run --wait forever a r z -- touch "$scratch/next" &
   local next=$!
   await exits 0 "$redlock" status a
-  kill -TERM "$holder"
+  send_signal TERM "$holder"
   expect_end 0 "$next"
   await exits 1 "$redlock" status a r z
 }
@@ -117,7 +117,7 @@ it_holds_the_lock_while_cmd_runs_and_not_after() {
   answers 75 run r -- true
   "$redlock" run --wait forever r -- touch "$scratch/next" &
   local next=$!
-  kill -TERM "$holder"
+  send_signal TERM "$holder"
   expect_end 143 "$holder"
   expect_end 0 "$next"
   [ -e "$scratch/next" ] || fail "the next one did not run"
@@ -129,7 +129,7 @@ it_says_why_it_waits_if_that_is_not_for_a_holder() {
   "$redlock" run --wait forever r -- true 2>"$scratch/err" &
   local waiter=$!
   await grep -q '^redlock: r: still waiting after .*no quorum' "$scratch/err"
-  kill -TERM "$waiter"
+  send_signal TERM "$waiter"
   expect_end 143 "$waiter"
 }
 
@@ -139,7 +139,7 @@ it_says_that_it_waits_for_what_is_no_lock() {
   "$redlock" run --wait forever r -- true 2>"$scratch/err" &
   local waiter=$!
   await grep -q '^redlock: r: still waiting after .*: a foreign key: .*without expiry' "$scratch/err"
-  kill -TERM "$waiter"
+  send_signal TERM "$waiter"
   expect_end 143 "$waiter"
 }
 
@@ -162,11 +162,11 @@ it_keeps_the_lock_after_a_quick_cmd() {
   await test -e "$scratch/done"
   answers 75 run r -- true
   kill -0 "$keeper" || fail "it has ended"
-  kill -TERM "$keeper"
+  send_signal TERM "$keeper"
   expect_end 0 "$keeper"
   await exits 1 "$redlock" status r
   hold 'trap "exit 5" TERM' --hold-at-least 1h
-  kill -TERM "$holder"
+  send_signal TERM "$holder"
   expect_end 5 "$holder"
   local from=$SECONDS
   expect 7 run --wait 30s --hold-at-least 2s r -- sh -c 'exit 7'
@@ -211,7 +211,7 @@ it_survives_the_loss_of_a_minority() {
   hold 'trap "sleep 13; exit 0" TERM' --ttl 6s
   await held_by_all
   kill_servers 2 4
-  kill -TERM "$holder"  # now it goes on for some more ttls
+  send_signal TERM "$holder"  # now it goes on for some more ttls
   expect_end 0 "$holder"
 }
 
@@ -221,7 +221,7 @@ it_passes_signals_on() {
   local signal
   for signal in INT TERM HUP QUIT; do
     hold "trap 'exit 9' $signal"
-    kill -s "$signal" "$holder"
+    send_signal "$signal" "$holder"
     expect_end 9 "$holder"
   done
 }
@@ -232,9 +232,9 @@ it_stops_waiting_on_a_signal() {
   local waiter=$!
   # It takes signals as messages once it has made its descriptor for them.
   await signals_are_taken "$waiter"
-  kill -INT "$waiter"
+  send_signal INT "$waiter"
   expect_end 130 "$waiter"
-  kill -TERM "$holder"
+  send_signal TERM "$holder"
   expect_end 143 "$holder"
   [ ! -e "$scratch/never" ] || fail "it ran"
 }
@@ -243,7 +243,7 @@ signals_are_taken() { readlink /proc/"$1"/fd/* 2>/dev/null | grep -q signalfd; }
 
 it_leaves_no_cmd_behind_when_it_is_killed() {
   hold 'trap "echo >\"$0/term\"; exit" TERM' --ttl 3s
-  kill -KILL "$holder"
+  send_signal KILL "$holder"
   expect_end 137 "$holder"
   await test -e "$scratch/term"
 }
@@ -251,7 +251,7 @@ it_leaves_no_cmd_behind_when_it_is_killed() {
 it_keeps_the_status_of_cmd_when_it_cannot_release() {
   hold 'trap "exit 5" TERM' --ttl 60s
   kill_servers 1 2 3
-  kill -TERM "$holder"
+  send_signal TERM "$holder"
   expect_end 5 "$holder"
   expect_line "$scratch/err" 'cannot release the lock on r'
 }

@@ -50,7 +50,7 @@ it_runs_servers_that_write_everything_down() {
   for port in $ports; do pings "$port" || fail "no answer on $port"; done
   grep -qx 'appendonly yes' "$scratch"/tmp/*/1/server.conf || fail "no log"
   grep -qx 'appendfsync always' "$scratch"/tmp/*/1/server.conf || fail "a lazy log"
-  kill -TERM "$sandbox"
+  send_signal TERM "$sandbox"
   expect_end 143 "$sandbox"
   nothing_is_left
 }
@@ -80,7 +80,7 @@ it_leaves_nothing_after_a_signal() {
     number=${signal#*:}
     rm -f "$scratch/ready"
     start_sandbox
-    kill -s "${signal%:*}" "$sandbox"
+    send_signal "${signal%:*}" "$sandbox"
     expect_end $((128 + number)) "$sandbox"
     nothing_is_left
   done
@@ -93,7 +93,7 @@ it_leaves_nothing_after_a_signal_while_a_cluster_forms() {
   await has_pid_file 2
   local servers pid
   servers=$(cat "$scratch"/tmp/*/*/pid)
-  kill -TERM "$sandbox"
+  send_signal TERM "$sandbox"
   expect_end 143 "$sandbox"
   for pid in $servers; do await gone "$pid"; done
   nothing_is_left
@@ -102,14 +102,14 @@ has_pid_file() { grep -qs . "$scratch"/tmp/*/"$1"/pid; }
 
 it_does_not_wait_forever_for_cmd_to_obey() {
   start_sandbox "trap '' TERM;"
-  kill -TERM "$sandbox"
+  send_signal TERM "$sandbox"
   expect_end 137 "$sandbox"
   nothing_is_left
 }
 
 it_leaves_no_server_when_it_is_killed() {
   start_sandbox
-  kill -KILL "$sandbox"
+  send_signal KILL "$sandbox"
   expect_end 137 "$sandbox"
   local pid
   for pid in $(pids); do await gone "$pid"; done
@@ -120,7 +120,7 @@ it_goes_on_when_a_server_is_killed_and_started_again() {
   local directory server port pid
   directory=$(echo "$scratch"/tmp/*)
   pid=$(cat "$directory/2/pid")
-  kill -KILL "$pid"
+  send_signal KILL "$pid"
   await test ! -e "/proc/$pid"  # the sandbox has seen it
   for server in redis-server valkey-server; do
     if type "$server" >/dev/null 2>&1; then break; fi
@@ -129,10 +129,10 @@ it_goes_on_when_a_server_is_killed_and_started_again() {
   local ours=$!
   port=$(sed -n 's/^port //p' "$directory/2/server.conf")
   await pings "$port"
-  kill -TERM "$sandbox"
+  send_signal TERM "$sandbox"
   expect_end 143 "$sandbox"
   ! gone "$ours" || fail "it ended a server that it had not started"
-  kill -KILL "$ours"
+  send_signal KILL "$ours"
   expect_end 137 "$ours"
 }
 

@@ -45,7 +45,7 @@ it_finds_two_masters_behind_one_name() {
 
   redis-cli -h 127.0.0.2 -p "$port" REPLICAOF 127.0.0.1 "$port" >/dev/null
   says 1 "^unsafe +redis.test:$port +leads to several servers, at " doctor
-  kill "$other"
+  send_signal TERM "$other"
 }
 
 main "$1" "${2-}" "$1" sandbox -n 1 --

@@ -21,7 +21,11 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import TypeVar
 
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
+from signals import own_parent_of, send_signal
+
 T = TypeVar("T")
+SIGNALS = shlex.quote(str(Path(__file__).resolve().parents[2] / "tools/signals.sh"))
 
 # Logs the signals that it gets. It reads them in order of their numbers, so SIGRTMAX comes after
 # all that were sent before it.
@@ -67,6 +71,11 @@ def numbers_in(name: str) -> list[int]:
 def status_field(pid: int, name: str) -> str:
     lines = Path(f"/proc/{pid}/status").read_text().splitlines()
     return dict(line.split(":", 1) for line in lines)[name].split()[0]
+
+
+def signal_watchdog(name: str) -> str:
+    """Returns the commands with which a job's shell signals its parent."""
+    return f". {SIGNALS}; signal_descendant {name} $PPID {os.getpid()}; "
 
 
 def has_pending(pid: int) -> bool:
@@ -129,7 +138,7 @@ class Case(unittest.TestCase):
         for _ in range(2):
             await_true(lambda: not any(map(has_pending, relays)))
             marks = numbers_in("log").count(signal.SIGRTMAX)
-            os.kill(relays[-1], signal.SIGRTMAX)
+            send_signal(relays[-1], signal.SIGRTMAX)
             await_true(lambda marks=marks: numbers_in("log").count(signal.SIGRTMAX) > marks)
 
     def copies(self, number: int, relays: list[int]) -> int:
@@ -150,18 +159,18 @@ class Forwarding(Case):
         process, _ = self.start([*self.run_line(), *RECORD])
         for number in STEERING:
             with self.subTest(number.name):
-                os.killpg(process.pid, number)
+                send_signal(process.pid, number, group=True)
                 self.assertEqual(self.copies(number, [process.pid]), 1)
 
     def expect_one_copy_from_all(self, line: list[str], depth: int) -> None:
         process, pid = self.start([*line, *RECORD])
-        ours = [pid := int(status_field(pid, "PPid")) for _ in range(depth)]
+        ours = [pid := own_parent_of(pid) for _ in range(depth)]
         self.assertEqual(ours[-1], process.pid)
         # Real-time signals do not merge, so no copy can hide.
         for number, order in (signal.SIGRTMIN, ours), (signal.SIGRTMIN + 1, ours[::-1]):
             for _ in range(2):
                 for pid in order:
-                    os.kill(pid, number)
+                    send_signal(pid, number)
                 self.assertEqual(self.copies(number, ours), 1)
 
     def test_a_signal_to_redlock_and_its_watchdog_is_forwarded_once(self) -> None:
@@ -175,7 +184,7 @@ class Forwarding(Case):
         shell = ["sh", "-c", 'echo $$ >shell; "$@" & wait', "sh"]
         process, _ = self.start([*self.run_line(), *shell, *RECORD])
         process.send_signal(signal.SIGSTOP)
-        os.kill(numbers_in("shell")[0], signal.SIGTERM)
+        send_signal(numbers_in("shell")[0], signal.SIGTERM)
         process.send_signal(signal.SIGTERM)
         await_true(lambda: signal.SIGTERM in numbers_in("log"))
         process.send_signal(signal.SIGCONT)
@@ -187,7 +196,7 @@ class Forwarding(Case):
         process, command = self.start(line)
         stops = [(process.pid, s) for s in (signal.SIGTSTP, signal.SIGTTIN, signal.SIGTTOU)]
         for count, (pid, number) in enumerate([*stops, (command, signal.SIGTTIN)]):
-            os.kill(pid, number)
+            send_signal(pid, number)
             process.send_signal(signal.SIGRTMAX)
             await_true(lambda count=count: len(numbers_in("log")) > count)
         process.terminate()
@@ -254,10 +263,12 @@ class ScriptCase(Case):
 
     @staticmethod
     def kill_session(leader: int) -> None:
+        # While the leader is our unreaped child, only its descendants can be in its session.
+        os.waitid(os.P_PID, leader, os.WEXITED | os.WNOHANG | os.WNOWAIT)
         for pid in map(int, filter(str.isdigit, os.listdir("/proc"))):
             with contextlib.suppress(ProcessLookupError):
                 if os.getsid(pid) == leader:
-                    os.kill(pid, signal.SIGKILL)
+                    send_signal(pid, signal.SIGKILL)
 
     @staticmethod
     def number(name: str) -> int:
@@ -314,7 +325,7 @@ class Foreground(ScriptCase):
         inner = self.job("exec " + shlex.join(RECORD), name="/inner")
         self.start_script("exec " + self.job("exec " + inner))
         pid = self.number("ready")
-        ours = [pid := int(status_field(pid, "PPid")) for _ in range(4)]
+        ours = [pid := own_parent_of(pid) for _ in range(4)]
         for key, number in (CTRL_C, signal.SIGINT), (CTRL_BACKSLASH, signal.SIGQUIT):
             os.write(self.terminal, key)
             self.assertEqual(self.copies(number, ours), 1)
@@ -469,14 +480,14 @@ class Foreground(ScriptCase):
         self.assertNotIn(b"terminal", self.screen())
 
     def test_the_terminal_returns_if_the_watchdog_is_killed(self) -> None:
-        self.start_script(f"{self.job('kill -KILL $PPID; ' + IDLE)}; [ $? = 71 ] && {ASK}")
+        self.start_script(f"{self.job(signal_watchdog('KILL') + IDLE)}; [ $? = 71 ] && {ASK}")
         self.expect_answer()
 
     def test_the_terminal_returns_if_redlock_is_killed(self) -> None:
         self.start_script(f"echo $$ >script; {self.job(IDLE)}; read x <gate; {ASK}")
         await_true(is_idle)
-        watchdog = int(status_field(self.number("ready"), "PPid"))
-        os.kill(int(status_field(watchdog, "PPid")), signal.SIGKILL)
+        watchdog = own_parent_of(self.number("ready"))
+        send_signal(own_parent_of(watchdog), signal.SIGKILL)
         await_true(lambda: os.tcgetpgrp(self.terminal) == self.number("script"))
         self.open_gate()
         self.expect_answer()
@@ -497,8 +508,8 @@ class WaitingForTheForeground(ScriptCase):
 
     def expect_end(self, run: int, status: int, number: int = signal.SIGTERM) -> None:
         """Sends the signals that timeout(1) and a shell's `kill %1` send."""
-        os.killpg(run, number)
-        os.killpg(run, signal.SIGCONT)
+        send_signal(run, number, group=True)
+        send_signal(run, signal.SIGCONT, group=True)
         await_true(lambda: is_gone(run))
         Path("gate").write_text("\n")
         self.assertEqual(self.number("status"), status)
@@ -541,16 +552,16 @@ class WaitingForTheForeground(ScriptCase):
         run = self.number("ready")
         for _ in range(3):
             await_true(lambda: status_field(run, "State") == "T")
-            os.killpg(run, signal.SIGCONT)
+            send_signal(run, signal.SIGCONT, group=True)
         await_true(lambda: status_field(run, "State") == "T")
         self.open_gate()
         self.expect_answer()
 
     def test_timeout_ends_it(self) -> None:
         self.start_script(f"timeout 1h {self.job('echo $PPID >ready; ' + ASK)}; exit $?")
-        run = int(status_field(self.number("ready"), "PPid"))
+        run = own_parent_of(self.number("ready"))
         await_true(lambda: status_field(run, "State") == "T")
-        os.kill(int(status_field(run, "PPid")), signal.SIGALRM)  # the time is up
+        send_signal(own_parent_of(run), signal.SIGALRM)  # the time is up
         self.assertEqual(self.number("status"), 124)
         self.assert_released()
 
@@ -561,7 +572,7 @@ class WaitingForServers(Case):
     def setUp(self) -> None:
         super().setUp()
         self.server = numbers_in(os.environ["REDLOCK_SANDBOX"] + "/1/pid")[0]
-        self.addCleanup(os.kill, self.server, signal.SIGCONT)
+        self.addCleanup(send_signal, self.server, signal.SIGCONT)
 
     def expect_wait_to_end(self, *options: str) -> None:
         patient = ["--wait=forever", "--ttl=1m", "--node-timeout=30s", "--connect-timeout=1m"]
@@ -572,7 +583,7 @@ class WaitingForServers(Case):
         self.assertFalse(Path("ran").exists())
 
     def test_while_it_connects(self) -> None:
-        os.kill(self.server, signal.SIGSTOP)
+        send_signal(self.server, signal.SIGSTOP)
         self.expect_wait_to_end()
 
     def test_while_it_reads_a_password(self) -> None:
@@ -582,17 +593,17 @@ class WaitingForServers(Case):
     def test_while_the_job_runs(self) -> None:
         process, _ = self.start([*self.run_line("--ttl=1m"), "sh", "-c", IDLE])
         await_true(is_idle)
-        os.kill(self.server, signal.SIGSTOP)
+        send_signal(self.server, signal.SIGSTOP)
         process.terminate()
         self.assertEqual(process.wait(20), 143)
 
     def test_after_the_job_has_ended(self) -> None:
-        step = f"kill -STOP {self.server}; echo $PPID >ready; exit 3"
+        step = f". {SIGNALS}; send_signal STOP {self.server}; echo $PPID >ready; exit 3"
         for index, option in enumerate(("--quiet", "--hold-at-least=1h", "--once-per=1h")):
             with self.subTest(option):
                 self.resource += str(index)
                 Path("ready").unlink(missing_ok=True)
-                os.kill(self.server, signal.SIGCONT)
+                send_signal(self.server, signal.SIGCONT)
                 process = self.spawn([*self.run_line("--ttl=1m", option), "sh", "-c", step])
                 watchdog = await_true(lambda: numbers_in("ready"))[0]
                 await_true(lambda watchdog=watchdog: is_gone(watchdog))
@@ -611,8 +622,8 @@ class Interrupting(Case):
     def test_other_ends_keep_their_exit_status(self) -> None:
         for script, status in (
             ("kill -INT $$", 130),
-            ("trap 'exit 130' INT; kill -INT $PPID; while :; do sleep 0.01; done", 130),
-            ("kill -TERM $PPID; exec sleep 100", 143),
+            (f"trap 'exit 130' INT; {signal_watchdog('INT')}while :; do sleep 0.01; done", 130),
+            (signal_watchdog("TERM") + "exec sleep 100", 143),
         ):
             self.assertEqual(self.spawn([*self.run_line(), "sh", "-c", script]).wait(30), status)
 

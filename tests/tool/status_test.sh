@@ -19,7 +19,7 @@ hold() {
 }
 
 let_go() {
-  kill -TERM "$holder"
+  send_signal TERM "$holder"
   expect_end 143 "$holder"
 }
 

@@ -160,7 +160,7 @@ it_forces_a_release_on_all_who_share_a_lock() {
   "$redlock" release --force --yes r 2>"$scratch/err" || true
   expect_line "$scratch/err" 'delete .* left; .* left$'
   await free
-  kill "$one" "$two"
+  send_signal TERM "$one" "$two"
   wait "$one" "$two" || true
 }
 
@@ -214,7 +214,7 @@ it_stops_waiting_on_a_signal() {
   "$redlock" acquire --wait forever r >"$scratch/out" &
   local waiter=$!
   await signals_are_taken "$waiter"
-  kill -INT "$waiter"
+  send_signal INT "$waiter"
   expect_end 130 "$waiter"
   [ ! -s "$scratch/out" ] || fail "it printed a token"
 }
