@@ -18,6 +18,7 @@ with_help=$REDLOCK_RELEASES/f56e2e4/bin/redlock
 with_labels=$REDLOCK_RELEASES/e9b1094/bin/redlock
 with_python=$REDLOCK_RELEASES/82aeec5/bin/redlock
 with_mutex=$REDLOCK_RELEASES/f03e675/bin/redlock
+with_patience=$REDLOCK_RELEASES/f4a00a1/bin/redlock
 
 # The arguments of `run` for each lock kind, separated by commas. Each includes the resource r.
 kinds_of() {  # TOOL
@@ -66,6 +67,8 @@ it_excludes_82aeec5() { expect_exclusion "$current" "$with_python"; }
 it_is_excluded_by_82aeec5() { expect_exclusion "$with_python" "$current"; }
 it_excludes_f03e675() { expect_exclusion "$current" "$with_mutex"; }
 it_is_excluded_by_f03e675() { expect_exclusion "$with_mutex" "$current"; }
+it_excludes_f4a00a1() { expect_exclusion "$current" "$with_patience"; }
+it_is_excluded_by_f4a00a1() { expect_exclusion "$with_patience" "$current"; }
 
 pass_token() {  # FROM TO
   local token
@@ -81,7 +84,7 @@ pass_token() {  # FROM TO
 it_exchanges_tokens() {
   local released
   for released in "$plain_only" "$all_kinds" "$batching" "$with_failover" "$with_warnings" \
-    "$with_help" "$with_labels" "$with_python" "$with_mutex"; do
+    "$with_help" "$with_labels" "$with_python" "$with_mutex" "$with_patience"; do
     pass_token "$released" "$current"
     pass_token "$current" "$released"
   done
@@ -97,7 +100,8 @@ it_continues_the_fences_of_a_release() {
   for kind in --ttl=10s --resource=q --owner=a --shared; do
     for tool in "$all_kinds" "$current" "$batching" "$current" "$with_failover" "$current" \
       "$with_warnings" "$current" "$with_help" "$current" "$with_labels" "$current" \
-      "$with_python" "$current" "$with_mutex" "$current" "$all_kinds"; do
+      "$with_python" "$current" "$with_mutex" "$current" "$with_patience" "$current" \
+      "$all_kinds"; do
       "$tool" run --wait 30s --fence "$kind" r -- printenv REDLOCK_FENCE >>"$scratch/fences"
     done
   done
@@ -118,7 +122,7 @@ serve_one_at_a_time() {  # TOOL...
 # bd41aff keeps its queue as a sorted set under the key where later versions keep a list.
 it_serves_waiters_of_all_versions_one_at_a_time() {
   serve_one_at_a_time "$plain_only" "$all_kinds" "$batching" "$with_failover" "$with_warnings" \
-    "$with_help" "$with_labels" "$with_python" "$with_mutex" "$current"
+    "$with_help" "$with_labels" "$with_python" "$with_mutex" "$with_patience" "$current"
 }
 
 # Stored format 4: both versions must agree on the ownership markers, and on a cluster's lanes.
@@ -157,6 +161,8 @@ it_shares_a_sentinel_group_with_82aeec5() { on_deployment 82aeec5 --sentinel; }
 it_shares_a_cluster_with_82aeec5() { on_deployment 82aeec5 --cluster; }
 it_shares_a_sentinel_group_with_f03e675() { on_deployment f03e675 --sentinel; }
 it_shares_a_cluster_with_f03e675() { on_deployment f03e675 --cluster; }
+it_shares_a_sentinel_group_with_f4a00a1() { on_deployment f4a00a1 --sentinel; }
+it_shares_a_cluster_with_f4a00a1() { on_deployment f4a00a1 --cluster; }
 
 has_queue() { [ "$(redis-cli -p "$1" EXISTS redlock-queue:redlock:r)" = 1 ]; }
 

@@ -342,4 +342,12 @@ it_keeps_the_interface_of_f03e675() {
   expect_fields severity finding node what fix
 }
 
+it_keeps_the_interface_of_f4a00a1() {
+  expect_flags run drift-factor
+  gives 0 run --wait 30s --drift-factor 0.1 r -- true
+  gives 64 run --drift-factor 2 r -- true
+  gives 0 doctor --drift-factor 0.1 --no-restart-guard --json
+  expect_line "$scratch/exits.out" '"finding": *"guard_off"'
+}
+
 main "$1" "${2-}" "$1" sandbox -n 3 --
