@@ -41,7 +41,9 @@ struct context {
     made.reset(SSL_CTX_new(TLS_client_method()));
     if (made == nullptr) throw_setup_error();
     SSL_CTX& to = *made;
-    SSL_CTX_set_min_proto_version(&to, TLS1_2_VERSION);
+    // The machine's openssl.cnf may demand more.
+    if (SSL_CTX_get_min_proto_version(&to) < TLS1_2_VERSION)
+      SSL_CTX_set_min_proto_version(&to, TLS1_2_VERSION);
     SSL_CTX_set_options(&to, SSL_OP_NO_RENEGOTIATION);
     // After a partial write, the rest is passed again, and its buffer may have moved by then.
     SSL_CTX_set_mode(&to, SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
