@@ -235,3 +235,23 @@ class TestTheLimitsInTheUpgradeNotes:
         leases = [threads[i](begin, requests[i]) for i in (0, 1)]
         threads[0](end, requests[1])
         assert held(leases) == [True, False]
+
+
+def test_the_exit_of_a_refused_task_leaves_the_block_of_an_ended_task_open(locks, name):
+    lock, leases = locks.lock(name, wait=0), []
+
+    async def request():
+        try:
+            leases.append(await lock.__aenter__())
+        except r.LockError:
+            with pytest.raises(RuntimeError, match="no entry of its own"):
+                await lock.__aexit__(*NO_ERROR)
+
+    async def serve():
+        for _ in range(20):  # Some of these calls get the first one's address.
+            await asyncio.create_task(request())
+            await asyncio.sleep(0)
+
+    asyncio.run(serve())
+    assert [lease.held for lease in leases] == [True]
+    leases[0].release()
