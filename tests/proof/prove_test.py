@@ -86,6 +86,15 @@ class TheRuns(unittest.TestCase):
             found = faults(prove.tours(with_steps(exclusion.MODEL, **steps)))
         self.assertIn("but got unsat", found)
 
+    def test_fail_if_the_model_forbids_sharing_or_hand_overs(self) -> None:
+        def vote(s: State, t: Token, n: Node) -> None:
+            s.need(logic.every(lambda b: z3.Or(b == t, z3.Not(exclusion.has_key(s, b, n)))))
+            exclusion.vote(s, t, n)
+
+        model = with_steps(exclusion.MODEL, **{**exclusion.MODEL.steps, "vote": vote})
+        with mock.patch.dict(runs.TOURS, exclusion=[runs.RIVAL, runs.SHARING, runs.HAND_OVER]):
+            self.assertEqual(faults(prove.tours(model)).count("but got unsat"), 2)
+
     def test_must_take_every_step(self) -> None:
         self.assertEqual(prove.untoured_steps(with_steps(exclusion.MODEL, idle=exclusion.lose)),
                          ["exclusion: no tour takes the step idle"])

@@ -1,7 +1,7 @@
 """Runs of the models from an initial state, which show that the proof is about something.
 
 A run lists its steps: `vote a 1` is node 1's vote for token a, and `win a 12` uses the quorum of
-nodes 1 and 2. The solver chooses all times, rates and TTLs.
+nodes 1 and 2. The solver chooses all times, rates and TTLs. Only the tokens r and s share the lock.
 """
 
 from collections.abc import Iterator
@@ -27,8 +27,10 @@ ON_EACH_NODE = {
     "draw": ("connect", "ask", "vote", "sample", "hear"),
     "agree": ("run_raise", "hear"),
 }
+# These are not steps, but must be true at their place in a run.
+CONDITIONS = {"is_held": exclusion.is_held, "has_key": exclusion.has_key}
 # Time passes before all other steps. Leaving these out only keeps the formulas small.
-IMMEDIATE = ("vote", "win", "sample", "hear", "choose_hint", "check_hint")
+IMMEDIATE = ("vote", "win", "sample", "hear", "choose_hint", "check_hint", *CONDITIONS)
 
 RIVAL = "acquire a 12, acquire b 23"
 RESTART = "acquire a 12, restart 2, acquire b 23"
@@ -42,6 +44,12 @@ ROLLOUTS = "end_rollout, begin_rollout, end_rollout, begin_rollout"
 NEXT_FENCE = "acquire_fenced a 12, acquire_fenced b 23"
 LOST_COUNTER = "acquire_fenced a 12, restart 2, acquire_fenced b 23"
 
+SHARING = "acquire r 12, acquire s 12, is_held r, is_held s, has_key r 1, has_key r 2"
+# No release has run, and a's keys have not expired. Since b begins first, a is not its earlier
+# attempt, which would give way too.
+HAND_OVER = ("attempt b, acquire a 12, give_up a, release a, connect b 1, ask b 1, connect b 2, "
+             "ask b 2, has_key a 1, has_key a 2, vote b 1, vote b 2, win b 12")
+
 # These are possible with all rules, and together take every step.
 TOURS = {
     "exclusion": [
@@ -53,6 +61,8 @@ TOURS = {
         # An adoption can succeed although a rival has had the lock since the lease ran out.
         "acquire a 12, detach a, run_uncounted a 1, acquire b 23, run_uncounted a 3, adopt a c, "
         "poll a 13, win a 13",
+        SHARING,
+        HAND_OVER,
     ],
     "fences": [
         "acquire_fenced a 12, join_set a, agree a 12, win_set a 12, run_uncounted a 1, "
@@ -167,12 +177,15 @@ def follow(model: Model, run: str) -> tuple[Term, Term]:
     s.need(*(exclusion.member[element(NODE, n), element(QUORUM, q)] == (n in q)
              for n in names[NODE] for q in names[QUORUM]))
     s.need(logic.every(lambda t: z3.And(fences.fenced[t], fences.sole[t])),
-           logic.every(lambda a, b: z3.Not(exclusion.shares[a, b])),
+           *(exclusion.shares[element(TOKEN, a), element(TOKEN, b)] == ({a, b} == {"r", "s"})
+             for a in names[TOKEN] for b in names[TOKEN]),
            logic.every(lambda n: z3.Not(s.durable[n])),
            z3.Or(formulas.SKEW == 1000, z3.Not(formulas.guards_outlast_skew())))
     for name, *arguments in steps:
-        step = model.steps[name]
-        step(s, *map(element, logic.sorts_of(step), arguments))
+        step = CONDITIONS.get(name) or model.steps[name]
+        result = step(s, *map(element, logic.sorts_of(step), arguments))
+        if name in CONDITIONS:
+            s.need(result)
     factor = formulas.DRIFT_FACTOR, z3.RealVal("0.01")
     happens, holds = z3.And(s.facts), z3.And(*model.theorems(s).values())
     return z3.substitute(happens, factor), z3.substitute(holds, factor)
