@@ -103,7 +103,9 @@ std::string node_connection::name() const { return parts_->request.to.name(); }
 std::string node_connection::address() const { return parts_->stream.peer(); }
 
 std::vector<std::string> node_connection::look_up() const {
-  return platform::uv::look_up(parts_->request).hosts;
+  platform::route_request name{.to = parts_->request.to};
+  name.to.tls = false;
+  return platform::uv::look_up(name).hosts;
 }
 
 }  // namespace redlock::detail

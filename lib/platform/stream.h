@@ -37,6 +37,27 @@ enum class lookup_step : std::uint8_t { thread, credentials, certificates, name 
   return step == lookup_step::name ? host_name : certificate;
 }
 
+// Returns the trouble and the message for a lookup that has timed out at this step.
+[[nodiscard]] inline std::pair<detail::node_trouble, const char*> why_slow(
+    lookup_step step) noexcept {
+  if (step == lookup_step::certificates)
+    return {detail::node_trouble::slow_files, "the TLS certificates were not read in time"};
+  return {trouble_in(step), step == lookup_step::thread ? "cannot start a thread"
+                            : step == lookup_step::credentials
+                                ? "the credentials did not come in time"
+                                : "the name was not resolved in time"};
+}
+
+// Returns " (at A; not tried: B, C)" for a failure at the last of the first `tried` addresses, or
+// an empty text if no other remains.
+[[nodiscard]] inline std::string name_untried(const std::vector<std::string>& hosts,
+                                              std::size_t tried) {
+  if (tried == 0 || tried >= hosts.size()) return {};
+  std::string text = " (at " + hosts[tried - 1] + "; not tried: " + hosts[tried];
+  while (++tried < hosts.size()) text += ", " + hosts[tried];
+  return text + ')';
+}
+
 struct login {
   login(redlock::credentials given = {}, std::string fault = {})  // NOLINT: a callback's result
       : who(std::move(given)), file_fault(std::move(fault)) {}

@@ -28,8 +28,9 @@ def front(serve: Callable[[socket.socket], object]) -> Iterator[int]:
             server.shutdown()
 
 
-def relay(client: socket.socket, port: int, header: bytes = b"", cut_at: bytes = b"") -> None:
-    """Joins `client` to the server at `port`, which gets `header` first.
+def relay(client: socket.socket, port: int, header: bytes = b"", cut_at: bytes = b"",
+          edit: Callable[[bytes], bytes] = bytes) -> None:
+    """Joins `client` to the server at `port`, which gets `header` first. Data passes through `edit`.
 
     Returns when either side closes, or instead of passing on data that contains `cut_at`.
     """
@@ -39,7 +40,7 @@ def relay(client: socket.socket, port: int, header: bytes = b"", cut_at: bytes =
             source = select.select([client, server], [], [])[0][0]
             if not (data := source.recv(65536)) or (cut_at and cut_at in data):
                 return
-            (server if source is client else client).sendall(data)
+            (server if source is client else client).sendall(edit(data))
 
 
 def answer_in_http(client: socket.socket) -> None:

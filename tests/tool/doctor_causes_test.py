@@ -9,6 +9,7 @@ in PATH.
 
 import itertools
 import json
+import os
 import signal
 import socket
 import subprocess
@@ -16,7 +17,9 @@ import sys
 import tempfile
 import unittest
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
+from unittest import mock
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 from certificates import certify
@@ -65,7 +68,7 @@ class Case(unittest.TestCase):
         done = subprocess.run(
             [REDLOCK, "doctor", "--json", "--node", uri.format(self.address),
              *(options or ("--connect-timeout=20s", "--node-timeout=20s"))],
-            capture_output=True, text=True,
+            capture_output=True, text=True, timeout=PATIENCE,
         )
         self.assertEqual(done.returncode, 1, done.stdout + done.stderr)
         first = json.loads(done.stdout)[0]
@@ -125,6 +128,25 @@ class AProxy(Case):
         self.address = f"127.0.0.1:{self.enterContext(front(lambda client: None))}"
         self.expect("closed|reset|pipe", "^likely causes: a proxy without a backend")
 
+    def test_hangs_up_at_the_first_of_a_names_addresses(self) -> None:
+        hosts = self.directory / "hosts"
+        hosts.write_text("".join(f"127.0.0.{n} several\n" for n in (1, 2, 3)))
+        inside = ["unshare", "-rm", "sh", "-c", 'mount --bind "$0" /etc/hosts && exec "$@"', hosts,
+                  "env", "RESOLV_MULTI=on"]
+        if subprocess.run([*inside, "true"]).returncode != 0:
+            self.skipTest("namespaces are not allowed here")
+        port = self.enterContext(front(lambda client: client.recv(1)))
+        other = self.enterContext(socket.create_server(("127.0.0.2", port)))
+        other.setblocking(False)
+        for command in ["acquire", "job"], ["nodes"], ["doctor", "--connect-timeout=2s"]:
+            done = subprocess.run(
+                [*inside, REDLOCK, command[0], f"--node=several:{port}", "--node-timeout=20s",
+                 "--connect-timeout=20s", *command[1:]], capture_output=True, text=True)
+            self.assertIn("(at 127.0.0.1; not tried: 127.0.0.2, 127.0.0.3)",
+                          done.stdout + done.stderr)
+            if command[0] != "doctor":  # It asks each address who it is.
+                self.assertRaises(BlockingIOError, other.accept)
+
     def test_sends_its_header(self) -> None:
         self.serve()
         port = self.enterContext(front(lambda client: relay(client, self.port, b"PROXY TCP4\r\n")))
@@ -173,6 +195,29 @@ class AServer(Case):
         ask(self.port, "ACL", "SETUSER", "locker", "on", ">secret", "~*", "&*", "+@all")
         self.expect("MISCONF", "^repair its persistence", "redis://locker:secret@{}")
 
+    def findings_if_script_fails(self, text: bytes, error: str) -> str:
+        """The script of doctor's that contains `text` fails with this error instead."""
+        def edit(data: bytes) -> bytes:
+            return data.replace(text, f"do return {{err='{error}'}} end".encode().ljust(len(text)))
+
+        with front(lambda client: relay(client, self.port, edit=edit)) as port:
+            return subprocess.run(
+                [REDLOCK, "doctor", "--json", f"--node=127.0.0.1:{port}", "--connect-timeout=20s"],
+                capture_output=True, text=True).stdout
+
+    def test_is_not_taken_for_another_kind_if_its_state_changes_meanwhile(self) -> None:
+        self.serve()
+        probe = b"local is_ok, larger = pcall(math.max, '60000', 1)"
+        shards = b"found = found + (redis.call('GET', key) and 1 or 0)"
+        self.assertIn('"behaviour"', self.findings_if_script_fails(probe, "ERR odd"))
+        self.assertIn('"sharded"', self.findings_if_script_fails(shards, "ERR odd"))
+        self.assertNotIn('"sharded"', self.findings_if_script_fails(shards, "BUSY now"))
+        for code in ("OOM", "MISCONF", "NOREPLICAS", "BUSY", "LOADING", "READONLY", "MASTERDOWN",
+                     "CLUSTERDOWN", "TRYAGAIN", "MOVED"):
+            found = self.findings_if_script_fails(probe, f"{code} now")
+            self.assertIn(f"fails at what locks need: {code} now", found)
+            self.assertNotIn('"behaviour"', found)
+
     def test_is_a_replica(self) -> None:
         self.serve("replicaof 127.0.0.1 1")
         self.expect("is a replica", "^likely causes: a wrong address")
@@ -195,10 +240,10 @@ class AServer(Case):
 
 
 class Tls(Case):
-    def serve_tls(self, checks_clients: str = "no") -> None:
+    def serve_tls(self, checks_clients: str = "no", more: str = "") -> None:
         certify(self.directory / "crt")
         self.serve("port 0\ntls-port PORT\ntls-cert-file crt\ntls-key-file crt.key\n"
-                   f"tls-ca-cert-file crt\ntls-auth-clients {checks_clients}")
+                   f"tls-ca-cert-file crt\ntls-auth-clients {checks_clients}\n{more}")
         self.trust = ("--connect-timeout=20s", f"--tls-ca={self.directory}/crt")
 
     def test_is_only_in_the_uri(self) -> None:
@@ -210,6 +255,27 @@ class Tls(Case):
         self.serve_tls()
         self.expect("certificate is refused", "--tls-ca", "rediss://{}")
         self.expect("expected 127.0.0.1", "--tls-name", "rediss://{}", *self.trust)
+
+    def test_is_older_than_the_machine_allows(self) -> None:
+        self.serve_tls(more="tls-protocols TLSv1.2")
+        policy = self.directory / "openssl.cnf"
+        self.enterContext(mock.patch.dict(os.environ, OPENSSL_CONF=str(policy)))
+        sections = "openssl_conf=a\n[a]\nssl_conf=b\n[b]\nsystem_default=c\n[c]\n"
+        policy.write_text(sections + "MinProtocol=TLSv1.3\n")
+        self.expect("protocol version", ".", "rediss://{}", *self.trust, "--tls-name=db")
+        policy.write_text(sections + "MinProtocol=TLSv1\nCipherString=DEFAULT@SECLEVEL=0\n")
+        self.expect("expected 127.0.0.1", "--tls-name", "rediss://{}", *self.trust)
+        self.serve_tls(more="tls-protocols TLSv1.1")
+        self.expect("protocol", ".", "rediss://{}", *self.trust, "--tls-name=db")
+
+    def test_has_a_file_that_never_finishes_reading(self) -> None:
+        self.address = "localhost:1"
+        os.mkfifo(pipe := self.directory / "pipe")
+        uris = "rediss://{}", "rediss+sentinel://{}?master=g", "rediss+cluster://{}?votes=3"
+        cases = [("not read in time", "slow file system", uri, f"--tls-ca={pipe}") for uri in uris]
+        cases.append(("did not come in time", "password", uris[0], f"--password-file={pipe}"))
+        with ThreadPoolExecutor(len(cases)) as pool:
+            list(pool.map(lambda case: self.expect(*case), cases))
 
     def test_needs_a_client_certificate(self) -> None:
         self.serve_tls("yes")

@@ -9,9 +9,12 @@
 #include <array>
 #include <cerrno>
 #include <cstring>
+#include <future>
 #include <stdexcept>
 
+#include "platform/uv/process_gate.h"
 #include "platform/uv/resolver.h"
+#include "platform/uv/thread.h"
 #include "redlock/detail/node_connection.h"
 
 namespace redlock::platform::uv {
@@ -19,12 +22,39 @@ namespace redlock::platform::uv {
 using detail::connect_failure;
 using detail::node_trouble;
 
+namespace {
+
+// A file may never finish reading, so the lookup runs on a thread that can be left behind. A name
+// server needs no limit, since the resolver has its own.
+route look_up_within(nanoseconds limit, const route_request& request) {
+  if (!request.credentials && !request.to.tls) return look_up(request);
+  std::packaged_task<route()> lookup([request] { return look_up(request); });
+  std::future<route> found = lookup.get_future();
+  std::thread reader = quiet_thread(std::move(lookup));
+  const bool is_late = found.wait_for(limit) == std::future_status::timeout;
+  if (const lookup_step step = *request.progress; is_late && step != lookup_step::name) {
+    reader.detach();
+    guard_sections_at_exit();
+    const auto [trouble, text] = why_slow(step);
+    throw connect_failure(trouble, text);
+  }
+  reader.join();
+  return found.get();
+}
+
+}  // namespace
+
 credentials blocking_stream::connect(route_request request) {
-  request.progress = std::make_shared<std::atomic<lookup_step>>(
-      request.credentials ? lookup_step::credentials : lookup_step::name);
-  const route found = look_up(request);
+  // Unlike a manager, this cannot use a late result, and a busy machine parses its CAs slowly.
+  constexpr nanoseconds least_for_files = std::chrono::seconds{5};
+  untried_.clear();
+  request.progress =
+      std::make_shared<std::atomic<lookup_step>>(request.credentials ? lookup_step::credentials
+                                                 : request.to.tls    ? lookup_step::certificates
+                                                                     : lookup_step::name);
+  const route found = look_up_within(std::max(silence_max_, least_for_files), request);
   if (!found.error.empty()) throw connect_failure(trouble_in(*request.progress), found.error);
-  connect_to_one_of(found.addresses);
+  untried_ = name_untried(found.hosts, connect_to_one_of(found.addresses));
   if (const auto* const secured = std::any_cast<security>(&found.tls)) shake_hands(*secured);
   return found.login.who;
 }
@@ -37,13 +67,15 @@ std::string blocking_stream::transfer(std::string_view& out) {
     }
     // Reads before it polls, since TLS may have buffered bytes.
     const std::ptrdiff_t got = tls_ ? tls_->receive(buffer) : socket_.receive(buffer);
-    if (got == 0) throw connect_failure(node_trouble::closed, "the server closed the connection");
+    if (got == 0)
+      throw connect_failure(node_trouble::closed, "the server closed the connection" + untried_);
     if (got != -EAGAIN) return {buffer.data(), checked("read failed", got)};
     wait(out.empty() ? POLLIN : POLLIN | POLLOUT);
   }
 }
 
-void blocking_stream::connect_to_one_of(const std::vector<std::any>& all) {
+// Returns the number of addresses that it has tried.
+std::size_t blocking_stream::connect_to_one_of(const std::vector<std::any>& all) {
   tls_.reset();
   for (const std::any& one : all) {
     try {
@@ -53,7 +85,7 @@ void blocking_stream::connect_to_one_of(const std::vector<std::any>& all) {
         error = socket_.connect_error();
       }
       static_cast<void>(checked("cannot connect", -error));
-      return;
+      return static_cast<std::size_t>(&one - all.data()) + 1;
     } catch (const std::runtime_error&) {
       if (&one == &all.back()) throw;
     }
@@ -88,7 +120,8 @@ void blocking_stream::wait(short events) {
   do {
     seen = ::poll(&socket, 1, static_cast<int>(most.count()));
   } while (seen < 0 && errno == EINTR);
-  if (seen <= 0) throw connect_failure(node_trouble::silent, "the server did not answer in time");
+  if (seen <= 0)
+    throw connect_failure(node_trouble::silent, "the server did not answer in time" + untried_);
 }
 
 // Returns the number of bytes transferred, or 0 if the socket is not ready. Throws on an error.
@@ -98,8 +131,9 @@ std::size_t blocking_stream::checked(const char* what, std::ptrdiff_t result) co
   if (tls_ && result == -EPROTO)
     throw connect_failure(tls_->error().trouble(), tls_->error().message);
   const bool is_closed = result == -ECONNRESET || result == -EPIPE;
-  throw connect_failure(is_closed ? node_trouble::closed : node_trouble::unknown,
-                        std::string(what) + ": " + std::strerror(static_cast<int>(-result)));
+  throw connect_failure(
+      is_closed ? node_trouble::closed : node_trouble::unknown,
+      std::string(what) + ": " + std::strerror(static_cast<int>(-result)) + untried_);
 }
 
 std::string blocking_stream::peer() const {

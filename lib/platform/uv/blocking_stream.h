@@ -20,7 +20,8 @@ class blocking_stream {
   explicit blocking_stream(nanoseconds silence_max) noexcept : silence_max_(silence_max) {}
   void set_deadline(time_point end) noexcept { end_ = end; }
 
-  // Replaces any earlier connection. Returns the credentials to use on it.
+  // Replaces any earlier connection. Returns the credentials to use on it. Reading them and the TLS
+  // files may take `silence_max`, or 5 s if that is more.
   [[nodiscard]] credentials connect(route_request request);
 
   // Sends from the front of `out` until bytes arrive, and returns those.
@@ -30,7 +31,7 @@ class blocking_stream {
   [[nodiscard]] std::string peer() const;
 
  private:
-  void connect_to_one_of(const std::vector<std::any>& all);
+  std::size_t connect_to_one_of(const std::vector<std::any>& all);
   void shake_hands(const security& s);
   void wait(short events);
   [[nodiscard]] std::size_t checked(const char* what, std::ptrdiff_t result) const;
@@ -38,6 +39,7 @@ class blocking_stream {
   const nanoseconds silence_max_;
   time_point end_{};
   stream_socket socket_;
+  std::string untried_;        // Names the host's other addresses, for the message of a failure.
   certificates certificates_;  // kept, so that other connections can share them
   std::optional<tls_session> tls_;
 };

@@ -230,6 +230,9 @@ bool explains_errors(const node_report& n, const behaviour& b) {
 void judge(node_report& n, const behaviour& b, const reply& r) {
   const bool is_error = r.is == reply::type::error;
   if (summary_of(r) == b.expected || (is_error && explains_errors(n, b))) return;
+  if (is_error &&
+      (is_about_state(r.text) || detail::trouble_of(r.text) == node_trouble::slot_moves))
+    return n.failures.push_back(r.text);
   const std::string what = fmt::format("{}{}{}", b.statement, is_error ? ": " : "",
                                        is_error ? detail::plain_error(r.text) : "");
   if (b.limits.empty()) {
@@ -240,6 +243,14 @@ void judge(node_report& n, const behaviour& b, const reply& r) {
 }
 
 }  // namespace
+
+bool is_about_state(std::string_view error) noexcept {
+  using enum detail::node_trouble;
+  constexpr std::array states{memory,  persistence,  replicas,    busy_script,
+                              loading, cluster_down, max_clients, login};
+  return std::ranges::count(states, detail::trouble_of(error)) > 0 ||
+         error.find("READONLY") != error.npos || error.find("MASTERDOWN") != error.npos;
+}
 
 void probe_server(node_report& n, detail::node_connection& to, const std::string& scratch_key) {
   const auto key_of = [&](const behaviour& b) {

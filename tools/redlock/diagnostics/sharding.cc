@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "diagnostics/each_node.h"
+#include "diagnostics/server_probes.h"
 #include "redlock/detail/deployment_format.h"
 
 namespace redlock::tool {
@@ -71,9 +72,10 @@ std::string test_sharding(detail::node_connection& to, const std::string& key_pr
   const words written = run_on_each(to, write_key, all);
   const reply found = written.size() > 1 ? count_together(to, written) : reply{};
   const bool is_responsive = !run_on_each(to, delete_key, all).empty();
-  // An error that single keys get too, such as BUSY, says nothing about slots.
+  // An error that single keys get too says nothing about slots.
   if (written.size() <= 1 || !is_responsive || found.number == std::ssize(written)) return {};
   if (found.is == reply::type::error) {
+    if (is_about_state(found.text)) return {};
     return "it rejects a script with keys of different slots: " + found.text;
   }
   return fmt::format("a script sees only {} of {} keys", found.number, written.size());

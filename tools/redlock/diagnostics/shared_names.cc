@@ -83,9 +83,10 @@ std::vector<server_identity> servers_in_turn(const options& o, std::size_t entry
       if (has_run_id(seen, one.run_id)) return seen;
       seen.push_back(std::move(one));
     } catch (const std::runtime_error& why) {
+      const node_trouble cause = detail::cause_of(why);
+      if (cause == node_trouble::slow_files || cause == node_trouble::no_credentials) return {};
       // A proxy may have one bad backend among others. But each of these failures takes a
       // timeout, or adds to a log.
-      const node_trouble cause = detail::cause_of(why);
       const bool is_costly = is_refusal(cause) || cause == node_trouble::permission ||
                              cause == node_trouble::host_name || cause == node_trouble::silent;
       if (is_costly && ++costly_failures >= (seen.empty() ? 2 : visits_min)) return {};
