@@ -223,8 +223,9 @@ void link::check_texts(const testing::resp_value& reply) {
 }
 
 void link::reply(std::string bytes, bool completes_answer) {
-  last_reply_ =
-      std::max({last_reply_, run_.now() + travel_time() + path_.to.lag, path_.blocked_back});
+  const ns spread = path_.to.lag_spread;
+  const ns lag = lag_ + path_.to.lag + (spread == 0 ? 0 : run_.random.upto(spread));
+  last_reply_ = std::max({last_reply_, run_.now() + travel_time() + lag, path_.blocked_back});
   run_.at(last_reply_, [this, bytes = std::move(bytes), completes_answer]() mutable {
     if (muted_until_ != 0) return;
     const ns silence = unanswered_ == 0 ? 0 : run_.now() - silent_since_;

@@ -57,6 +57,8 @@ class link final : public testing::transport, private testing::memory_node::peer
   // Drops all messages until `until`, and then breaks the connection. New connections on the path
   // still work.
   void fall_silent(real until);
+  // Delays the replies of this connection alone.
+  void set_lag(ns lag) noexcept { lag_ = lag; }
   // The server drops the subscription, and the client is not told.
   void unsubscribe();
   [[nodiscard]] std::size_t manager() const noexcept { return manager_; }
@@ -118,6 +120,7 @@ class link final : public testing::transport, private testing::memory_node::peer
   bool has_only_set_up_ = true;              // False once the client has sent any other command.
   real readable_at_ = 0, muted_until_ = 0;
   real ended_at_ = 0;
+  ns lag_ = 0;
   bool carries_locks_ = false;
   bool is_open_ = true;
   bool has_sent_ = false;

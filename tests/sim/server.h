@@ -108,7 +108,8 @@ class server {
   bool has_stepped_back = false;
   // When each of these faults ends.
   real down = 0, stopped = 0, slow = 0, refuses = 0, out_of_memory = 0, errors = 0, loads = 0;
-  ns lag = 0;  // The extra delay of each reply.
+  ns lag = 0;         // The extra delay of each reply.
+  ns lag_spread = 0;  // Each reply gets a further random delay, up to this.
   // If not 0, the server reads its connections only at this interval, as if other clients kept it
   // busy.
   ns cycle = 0;

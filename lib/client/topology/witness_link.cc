@@ -177,6 +177,10 @@ void witness_link::on_report(protocol::topology_report report, core::time_point 
   loop_.set_timeout(*this, polls_.empty() ? core::never : now + settings_.hung_timeout);
   if (polls_.empty()) loop_.timers().clear(overlap_timer_);
   connector_.backoff().reset();
+  // A switch drops the polls in flight, so probe only if they are too slow to keep an owner
+  // confirmed anyway (A8).
+  const auto too_slow = settings_.guards[entry_].witness_window / (may_overlap_polls() ? 1 : 2);
+  connector_.probe_if_late(sent, std::max<nanoseconds>(too_slow, settings_.hung_timeout), now);
   if (awaits_first_reply_) poll(now);
 }
 

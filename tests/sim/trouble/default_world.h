@@ -78,7 +78,7 @@ class default_world {
   }
   void heal() {
     for (server& s : nodes.servers()) {
-      s.lag = s.cycle = s.refuses = s.stopped = 0;
+      s.lag = s.lag_spread = s.cycle = s.refuses = s.stopped = 0;
       s.accepts = {};
     }
     for (machine& m : machines) m.lookups_fail_until = 0;
