@@ -139,6 +139,21 @@ TEST(a_ttl_limit, needs_a_unit_and_lies_between_10_and_60_seconds) {
             std::string::npos);
 }
 
+TEST(a_fence_retention, is_whole_hours_or_days_up_to_a_week) {
+  using namespace std::chrono_literals;
+  EXPECT_EQ(endpoint("redis://a?fence_retention=1h").fence_retention, 1h);
+  EXPECT_EQ(endpoint("redis+cluster://a?votes=3&fence_retention=7D").fence_retention, 168h);
+  for (const std::string value : {"", "1", "h", "0h", "59m", "169h", "8d", "65535d", "-1h", "1.5h",
+                                  "99999999999999999999h", "1h&fence_retention=2h"}) {
+    const auto parse = [&] { endpoint{"redis://a?fence_retention=" + value}; };
+    EXPECT_NE(refusal_of(parse).find("fence_retention"), std::string::npos) << value;
+  }
+  endpoint by_hand("redis://127.0.0.1:1");
+  by_hand.fence_retention = 1s;
+  EXPECT_NE(refusal_of([&] { lock_manager({.nodes = {by_hand}}); }).find("but is 1 s"),
+            std::string::npos);
+}
+
 TEST(a_failure_on_an_unconfirmed_master, promises_no_time_and_names_the_master_once) {
   const node_answer said{.node = "m:1",
                          .answer = answer::guarded,

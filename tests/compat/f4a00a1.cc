@@ -7,8 +7,13 @@
 #include "addresses.h"
 #include "both_releases.h"
 
-// A release that finds the keys of a valid lease gone raises the warning lost_keys.
 int main() {
+  const auto [host, port, tls, path, user, password, database, durable, kind, more, group,
+              sentinel_user, sentinel_password, vote_count, limit, guard, map, sentinel_tls] =
+      endpoint("redis://a:1?ttl_limit=10s");
+  CHECK(host == "a" && port == 1 && limit == 10s && guard && !sentinel_tls);
+
+  // A release that finds the keys of a valid lease gone raises the warning lost_keys.
   lock_manager locks({.nodes = parse_nodes(std::getenv("REDLOCK_NODES")), .node_timeout = 10s});
   const auto has_warning = [](const node_status& n) {
     return std::ranges::count(n.warnings, "lost_keys", &node_warning::code) > 0;

@@ -5,6 +5,6 @@ if(NOT kind STREQUAL "STATIC_LIBRARY")
 endif()
 
 add_executable(proof_tie EXCLUDE_FROM_ALL tie.cc)
-target_include_directories(proof_tie PRIVATE ${PROJECT_SOURCE_DIR}/lib)
-target_link_libraries(proof_tie PRIVATE redlock::redlock redlock_flags)
+target_include_directories(proof_tie PRIVATE ${PROJECT_SOURCE_DIR}/lib ${PROJECT_SOURCE_DIR}/tests)
+target_link_libraries(proof_tie PRIVATE redlock::testing redlock_flags)
 target_compile_options(proof_tie PRIVATE -O0)

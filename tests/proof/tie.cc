@@ -12,7 +12,8 @@
 #include "api/config/settings.h"
 #include "core/safety/clock_offset.h"
 #include "core/safety/quorum_round.h"
-#include "protocol/scripts.h"
+#include "testing/memory_node.h"
+#include "testing/script_command.h"
 
 namespace redlock::core {
 namespace {
@@ -90,13 +91,23 @@ durations fence(const options& o, std::istream& in) {
   return {std::chrono::microseconds{static_cast<std::int64_t>(round.fence())}};
 }
 
-// How long the script that the library sends keeps a counter.
-durations retention() {
-  constexpr std::string_view definition = "local counter_seconds = '";
-  const std::string_view text = protocol::text_of(protocol::script::acquire_fenced);
-  const std::size_t at = text.find(definition);
-  if (at == std::string_view::npos) return {};
-  return {std::chrono::seconds{std::stoll(std::string(text.substr(at + definition.size())))}};
+// How long a fenced acquire keeps its counter, with the lowest fence_retention that is accepted.
+durations retention(options o) {
+  nanoseconds& lowest = o.nodes.front().fence_retention;
+  do {
+    lowest += std::chrono::seconds{1};
+  } while (!detail::settings_of(o) && lowest < std::chrono::days{7});
+  testing::script_engine engine;
+  testing::memory_node node(engine);
+  struct : testing::memory_node::peer {
+    void push(std::string /*bytes*/) override {}
+  } client;
+  const auto run = [&](const testing::command& words) {
+    return node.execute(client, std::vector<std::string_view>(words.begin(), words.end()), {});
+  };
+  run(testing::script_client().complete(
+      {.ttl = milliseconds{1}, .time = 2, .retention = detail::settings_of(o)->fence_retention}));
+  return {milliseconds{run({"PTTL", "counter"}).number}};
 }
 
 durations answer_to(const std::string& question) {
@@ -113,7 +124,7 @@ durations answer_to(const std::string& question) {
   if (name == "restart") return restart(guards, in);
   if (name == "servers_time") return servers_time(guards, in);
   if (name == "fence") return fence(o, in);
-  return name == "retention" ? retention() : durations{};
+  return name == "retention" ? retention(o) : durations{};
 }
 
 }  // namespace

@@ -321,13 +321,23 @@ void server::remove_stuck_key() {
   read_locks();
 }
 
-void server::lose_locks() {
+bool server::has_counter(std::size_t key) {
+  return std::ranges::any_of(names_.at(key), [this](const std::string& name) {
+    return node_.keys().find("redlock-fence:" + name, local_time() / ms) != nullptr;
+  });
+}
+
+void server::lose_counters() {
   lost_counter = run_.now();
   for (const auto& of_lock : names_) {
-    for (const std::string& name : of_lock) {
-      node_.keys().erase(name);
-      node_.keys().erase("redlock-fence:" + name);
-    }
+    for (const std::string& name : of_lock) node_.keys().erase("redlock-fence:" + name);
+  }
+}
+
+void server::lose_locks() {
+  lose_counters();
+  for (const auto& of_lock : names_) {
+    for (const std::string& name : of_lock) node_.keys().erase(name);
   }
   read_locks();
 }

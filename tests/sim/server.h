@@ -77,6 +77,7 @@ class server {
     return locks_.at(key);
   }
   [[nodiscard]] bool is_free(std::size_t key) const;
+  [[nodiscard]] bool has_counter(std::size_t key);
   [[nodiscard]] core::node_set taken_votes(std::size_t key) const;
   [[nodiscard]] bool was_taken_since(std::size_t key, real since) const;
   [[nodiscard]] bool has_waiter(std::size_t key, core::node_id vote, std::string_view base) const;
@@ -97,6 +98,7 @@ class server {
   void put_foreign_key(const testing::keyspace::entry& e);
   void remove_stuck_key();
   void lose_locks();  // Deletes the locks and their fence counters.
+  void lose_counters();
   void lose_queues();
   void restore_snapshot();  // Brings back the keys of some earlier moment.
 

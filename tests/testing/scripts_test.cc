@@ -193,9 +193,49 @@ TEST_F(scripts, the_counter_rises_with_each_grant_and_never_falls) {  // F1, F3
   EXPECT_EQ(fence(alice, 7, script::renew), 11U);
 }
 
-TEST_F(scripts, the_counter_is_kept_for_a_week) {  // F4
-  EXPECT_EQ(fence(alice), 1U);
-  EXPECT_EQ(send({"PTTL", "counter"}).number, core::milliseconds{7 * 24h}.count());
+// The parameter is the kind of lock (F4).
+struct a_counter : scripts, ::testing::WithParamInterface<script_client> {
+  [[nodiscard]] std::uint64_t in(std::chrono::seconds time) const {
+    return static_cast<std::uint64_t>((now + time) / 1us);
+  }
+  core::milliseconds life_after(protocol::script_call call, const script_client& who = GetParam()) {
+    if (call.time == 0) call.time = in(0s);
+    EXPECT_EQ(run(who, call).answer, yes);
+    return core::milliseconds{send({"PTTL", "counter"}).number};
+  }
+};
+INSTANTIATE_TEST_SUITE_P(of_each_kind, a_counter,
+                         ::testing::Values(alice, reader('a'), writer('a', "job")));
+
+TEST_P(a_counter, outlives_its_lock_by_a_week_by_default) {
+  EXPECT_EQ(life_after({}), 7 * 24h + 10s);
+}
+
+TEST_P(a_counter, outlives_the_key_and_not_just_the_request) {
+  const std::uint64_t own = in(0s);
+  EXPECT_EQ(life_after({.ttl = 12h, .retention = 2h}), 14h);
+  now += 1h;
+  for (const script verb : {script::renew, script::acquire}) {
+    EXPECT_EQ(life_after({.what = verb, .fence = own, .retention = 1h}), 12h);
+  }
+  if (GetParam().mode.empty()) return;
+  EXPECT_EQ(life_after({.retention = 1h}, {'b', GetParam().mode, GetParam().owner}), 12h);
+}
+
+TEST_P(a_counter, outlives_a_key_that_replaces_a_shorter_one) {
+  EXPECT_EQ(life_after({.retention = 1h}), 1h + 10s);
+  now += 1s;
+  EXPECT_EQ(life_after({.ttl = 12h, .retention = 1h}, GetParam().at_attempt(11)), 13h);
+}
+
+TEST_P(a_counter, lasts_longer_by_exactly_its_lead_even_with_the_lowest_hint) {
+  for (const std::uint64_t hint : {in(0s), std::uint64_t{1}}) {
+    for (const std::chrono::seconds lead : {-60s, 1s, 18'000s}) {
+      send({"DEL", "lock"});
+      send({"SET", "counter", std::to_string(in(lead)-1)});
+      EXPECT_EQ(life_after({.time = hint, .retention = 1h}), 1h + 10s + std::max(lead, 0s));
+    }
+  }
 }
 
 TEST_F(scripts, an_upgrade_and_the_readers_after_it_get_new_fences) {  // E4

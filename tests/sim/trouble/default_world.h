@@ -54,6 +54,7 @@ class default_world {
     o.key_prefix.clear();
     o.nodes = nodes.endpoints(nodes.draw_node_list(), host);
     for (endpoint& e : o.nodes) e.tls = uses_tls;
+    if (edit_nodes) edit_nodes(o.nodes);
     for (path& p : host.paths) p.has_records = uses_tls;
     o.platform = std::make_shared<machine_platform>(run.profile, host);
     return managers_.emplace_back(std::move(o));
@@ -104,6 +105,7 @@ class default_world {
   run_state run;
   layout nodes{run};
   std::deque<machine> machines;
+  std::function<void(std::vector<endpoint>&)> edit_nodes;  // Changes each new client's node list.
   std::size_t script_calls = 0;  // The number of lock scripts that all servers together have run.
 
  private:
