@@ -10,14 +10,11 @@
 #include <prometheus/collectable.h>
 #include <prometheus/metric_family.h>
 
-#include <algorithm>
 #include <cstddef>
 #include <functional>
-#include <iterator>
 #include <map>
 #include <set>
 #include <string>
-#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -76,13 +73,12 @@ class prometheus_collector final : public prometheus::Collectable {
     std::vector<prometheus::MetricFamily> all;
     for (const source& one : sources_) {
       const lock_manager& locks = one.locks;
-      auto own = detail::prometheus_families(one.labels).of(locks.metrics(), locks.elections());
-      if (all.empty()) {
-        all = std::move(own);
-        continue;
-      }
+      const auto own = detail::families_of(locks.metrics(), locks.elections(), labels_of(one));
       for (std::size_t i = 0; i < own.size(); ++i) {
-        std::ranges::move(own[i].metric, std::back_inserter(all[i].metric));
+        if (i == all.size()) all.push_back({own[i].name, own[i].help, type_of(own[i].type), {}});
+        for (const detail::metric_series& series : own[i].series) {
+          all[i].metric.push_back(metric_of(series, own[i].type));
+        }
       }
     }
     return all;
@@ -95,25 +91,40 @@ class prometheus_collector final : public prometheus::Collectable {
     detail::throw_lock_error(failure(errc::invalid_argument, "prometheus_collector: " + why));
   }
 
-  static bool is_usable(std::string_view name) {
-    constexpr std::string_view allowed =
-        "0123456789_abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
-    for (const std::string_view ours : {"result", "reason", "node", "code", "le"}) {
-      if (name == ours) return false;
+  static prometheus::MetricType type_of(detail::metric_type type) noexcept {
+    if (type == detail::metric_type::counter) return prometheus::MetricType::Counter;
+    if (type == detail::metric_type::gauge) return prometheus::MetricType::Gauge;
+    return prometheus::MetricType::Histogram;
+  }
+
+  static prometheus::ClientMetric metric_of(const detail::metric_series& series,
+                                            detail::metric_type type) {
+    prometheus::ClientMetric m;
+    for (const auto& [name, value] : series.labels) m.label.push_back({name, value});
+    if (type == detail::metric_type::counter) {
+      m.counter.value = series.value;
+    } else if (type == detail::metric_type::gauge) {
+      m.gauge.value = series.value;
+    } else {
+      m.histogram.sample_sum = series.value;
+      m.histogram.sample_count = series.buckets.back().count;
+      for (const auto& [bound, count] : series.buckets) {
+        m.histogram.bucket.push_back({count, bound});
+      }
     }
-    return !name.empty() && name.front() > '9' && !name.starts_with("__") &&
-           name.find_first_not_of(allowed) == std::string_view::npos;
+    return m;
+  }
+
+  static detail::metric_labels labels_of(const source& of) {
+    detail::metric_labels labels;
+    for (const auto& label : of.labels) labels.emplace_back(label.name, label.value);
+    return labels;
   }
 
   static label_set checked_labels(const source& of) {
-    label_set labels;
-    for (const prometheus::ClientMetric::Label& label : of.labels) {
-      if (!is_usable(label.name) || !labels.emplace(label.name, label.value).second) {
-        refuse("the label name '" + label.name +
-               "' must be unique, consist of letters, digits and '_', start with neither a digit "
-               "nor __, and differ from result, reason, node, code and le");
-      }
-    }
+    const detail::metric_labels given = labels_of(of);
+    if (const std::string fault = detail::fault_in_labels(given); !fault.empty()) refuse(fault);
+    label_set labels(given.begin(), given.end());
     // To Prometheus, an empty label is the same as none.
     std::erase_if(labels, [](const auto& label) { return label.second.empty(); });
     return labels;

@@ -114,7 +114,7 @@ const char* redlock_version(void);
 /// Returns a status code's name, such as "held_by_other". The text is static. Any thread.
 const char* redlock_status_name(int status);
 
-/// Frees a message. Any thread.
+/// Frees a message, or the text of redlock_manager_metrics(). Any thread.
 void redlock_free(char* message);
 
 /// Creates options, with none set. The caller owns them. Any thread.
@@ -153,6 +153,12 @@ redlock_status redlock_manager_new(const redlock_options* options, redlock_manag
 ///
 /// Later calls fail with REDLOCK_SHUT_DOWN. Any thread, also during other calls.
 redlock_status redlock_manager_close(redlock_manager* manager, char** message);
+
+/// Returns the manager's metrics in Prometheus' text format. Any thread.
+///
+/// The caller frees `text` with redlock_free(). It is UTF-8, and ends with a NUL. Serve it with the
+/// content type `text/plain; version=0.0.4`. The call never waits for a node.
+redlock_status redlock_manager_metrics(const redlock_manager* manager, char** text, char** message);
 
 /// Closes and frees a manager. Any thread.
 ///

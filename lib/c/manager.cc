@@ -1,8 +1,11 @@
 // Managers, cancellation and acquires of the C API.
 
+#include <cstring>
+#include <new>
 #include <vector>
 
 #include "c/boundary.h"
+#include "redlock/detail/prometheus_families.h"
 
 namespace redlock::c {
 namespace {
@@ -64,6 +67,17 @@ redlock_status redlock_manager_new(const redlock_options* options, redlock_manag
 redlock_status redlock_manager_close(redlock_manager* manager, char** message) {
   return c::guarded(message,
                     [&] { return c::required(manager, "the manager")->value.close().get(); });
+}
+
+redlock_status redlock_manager_metrics(const redlock_manager* manager, char** text,
+                                       char** message) {
+  return c::create(text, message, [&] {
+    const redlock::lock_manager& locks = c::required(manager, "the manager")->value;
+    const auto families = redlock::detail::families_of(locks.metrics(), locks.elections());
+    char* const copy = ::strdup(redlock::detail::prometheus_text(families).c_str());
+    if (copy == nullptr) throw std::bad_alloc();
+    return copy;
+  });
 }
 
 void redlock_manager_free(redlock_manager* manager) { delete manager; }

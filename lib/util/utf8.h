@@ -6,6 +6,7 @@
 #include <bit>
 #include <cstddef>
 #include <cstdint>
+#include <string>
 #include <string_view>
 
 namespace redlock::util {
@@ -38,6 +39,13 @@ namespace redlock::util {
     end += length;
   }
   return end;
+}
+
+// Returns the byte as \xNN.
+[[nodiscard]] inline std::string hex_escape(char c) {
+  constexpr std::string_view digit = "0123456789abcdef";
+  const auto byte = static_cast<unsigned char>(c);
+  return {'\\', 'x', digit[byte >> 4U], digit[byte & 15U]};
 }
 
 }  // namespace redlock::util

@@ -2,7 +2,7 @@
 redlock_test(api_test
   SOURCES connection_string_test.cc coroutine_test.cc endpoint_test.cc event_test.cc failure_test.cc
           lock_manager_test.cc mutex_test.cc operation_test.cc parse_nodes_test.cc result_test.cc
-          status_test.cc topology_test.cc with_test.cc
+          prometheus_text_test.cc status_test.cc topology_test.cc with_test.cc
   LINK redlock::redlock LABEL unit)
 redlock_tsan_options(TESTS api_test)
 

@@ -118,6 +118,17 @@ TEST_F(the_c_api, holds_renews_and_releases_a_fenced_lock) {
   EXPECT_EQ(redlock_lease_release(held.get(), nullptr), REDLOCK_NOT_HELD);
 }
 
+TEST_F(the_c_api, returns_its_metrics_as_text) {
+  const c_lease held = acquire("r", c_options({}));
+  char* text = nullptr;
+  ASSERT_EQ(redlock_manager_metrics(locks, &text, nullptr), REDLOCK_OK);
+  EXPECT_NE(std::strstr(text, "\nredlock_leases 1\n"), nullptr) << text;
+  redlock_free(text);
+  refused(redlock_manager_metrics(nullptr, &text, &message), "the manager");
+  EXPECT_EQ(text, nullptr);
+  refused(redlock_manager_metrics(locks, nullptr, &message), "the result");
+}
+
 TEST_F(the_c_api, takes_every_type_of_lock) {
   const std::array kinds{c_options({{"shared", 1}}), c_options({{"permits", 2}}),
                          c_options({}, "owner", "me")};

@@ -1,19 +1,15 @@
-// prometheus_collector: what Prometheus reads of a lock_manager, and what the documentation says of
-// it.
+// prometheus_collector: what Prometheus reads of a lock_manager.
 
 #include "redlock/prometheus.h"
 
 #include <prometheus/text_serializer.h>
 
-#include <fstream>
-#include <iterator>
-#include <regex>
+#include <algorithm>
 #include <set>
 #include <sstream>
 
 #include "redlock/election.h"
 #include "support/live.h"
-#include "support/locations.h"
 
 namespace redlock::live {
 namespace {
@@ -103,20 +99,22 @@ TEST(a_prometheus_collector, refuses_labels_that_would_make_the_page_invalid) {
   }
 }
 
-TEST(a_prometheus_collector, gives_the_metrics_that_the_documentation_names) {
-  std::ifstream file(source_path("docs/monitoring.md"));
-  const std::string text{std::istreambuf_iterator<char>(file), {}};
-  std::set<std::string> documented;
-  const std::regex row(R"(\n\| `(redlock_\w+)`)");
-  for (std::sregex_iterator i(text.begin(), text.end(), row), end; i != end; ++i) {
-    documented.insert((*i)[1]);
+TEST(a_prometheus_collector, gives_the_families_and_sums_of_the_table) {
+  masters nodes(1);
+  connected_manager locks(nodes.options());
+  const lease held = must(locks.acquire("r"));
+  const auto table = detail::families_of(locks.metrics(), {});
+  const auto given = prometheus_collector(locks).Collect();
+  ASSERT_EQ(given.size(), table.size());
+  const std::string text = prometheus::TextSerializer().Serialize(given);
+  for (const detail::metric_family& f : table) {
+    EXPECT_NE(text.find("# TYPE " + f.name + " " + type_name(f.type)), text.npos) << f.name;
   }
-  const lock_manager locks({.nodes = {"127.0.0.1:1"}});
-  std::set<std::string> given;
-  for (const prometheus::MetricFamily& f : prometheus_collector(locks).Collect()) {
-    given.insert(f.name);
-  }
-  EXPECT_EQ(given, documented);
+  const auto acquires =
+      std::ranges::find(given, "redlock_acquire_seconds", &prometheus::MetricFamily::name);
+  ASSERT_NE(acquires, given.end());
+  EXPECT_EQ(acquires->metric.at(0).histogram.sample_sum,
+            locks.metrics().time_to_lock.wide_sum().count());
 }
 
 }  // namespace
