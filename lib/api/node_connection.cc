@@ -100,6 +100,8 @@ std::vector<reply> node_connection::ask(const std::vector<words>& commands) {
 
 std::string node_connection::name() const { return parts_->request.to.name(); }
 
+tls_dates node_connection::certificates() const { return parts_->stream.dates(); }
+
 std::string node_connection::address() const { return parts_->stream.peer(); }
 
 std::vector<std::string> node_connection::look_up() const {

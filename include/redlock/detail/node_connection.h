@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "redlock/detail/answer_cause.h"
+#include "redlock/detail/certificate_dates.h"
 #include "redlock/detail/export.h"
 #include "redlock/options.h"
 
@@ -69,6 +70,8 @@ class REDLOCK_API node_connection {
   [[nodiscard]] std::string name() const;  // endpoint::name()
   // The IP address that it has connected to; empty for a unix socket, and before.
   [[nodiscard]] std::string address() const;
+  // Those of the last TLS handshake, even if ask() has then failed.
+  [[nodiscard]] tls_dates certificates() const;
   // The IP addresses of its host name; empty if the lookup fails, or without a name. It blocks.
   [[nodiscard]] std::vector<std::string> look_up() const;
 

@@ -29,6 +29,10 @@ class blocking_stream {
   // The peer's numeric IP address; empty if it has none.
   [[nodiscard]] std::string peer() const;
 
+  [[nodiscard]] detail::tls_dates dates() const {
+    return tls_ ? tls_->dates() : detail::tls_dates{};
+  }
+
  private:
   void connect_to_one_of(const std::vector<std::any>& all);
   void shake_hands(const security& s);

@@ -10,6 +10,7 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <ctime>
 #include <memory>
 #include <system_error>
 
@@ -162,6 +163,28 @@ bool require_name(SSL& session, const std::string& name) noexcept {
   return X509_VERIFY_PARAM_set1_host(expected, name.data(), name.size()) == 1;
 }
 
+std::optional<std::chrono::sys_seconds> certificate_time(const ASN1_TIME* time) noexcept {
+  std::tm t{};
+  if (ASN1_TIME_to_tm(time, &t) != 1) return {};
+  const std::chrono::sys_days day =
+      std::chrono::year{t.tm_year + 1900} / (t.tm_mon + 1) / t.tm_mday;
+  return day + std::chrono::seconds{(t.tm_hour * 60 + t.tm_min) * 60 + t.tm_sec};
+}
+
+// Both arguments may be null.
+std::optional<detail::certificate_dates> first_to_expire(const X509* leaf,
+                                                         const STACK_OF(X509) * chain) noexcept {
+  std::optional<detail::certificate_dates> first;
+  const auto consider = [&first](const X509* one) {
+    const auto start = certificate_time(X509_get0_notBefore(one));
+    const auto expiry = certificate_time(X509_get0_notAfter(one));
+    if (start && expiry && (!first || *expiry < first->expiry)) first = {*start, *expiry};
+  };
+  if (leaf != nullptr) consider(leaf);
+  for (int i = 0; i < sk_X509_num(chain); ++i) consider(sk_X509_value(chain, i));
+  return first;
+}
+
 }  // namespace
 
 struct tls_session::parts {
@@ -255,6 +278,19 @@ std::ptrdiff_t tls_session::receive(std::span<char> into) noexcept {
   std::size_t got = 0;
   const int code = SSL_read_ex(parts_->session.get(), into.data(), into.size(), &got);
   return code == 1 ? static_cast<std::ptrdiff_t>(got) : outcome(code);
+}
+
+detail::tls_dates tls_session::dates() const noexcept {
+  SSL* const session = parts_->session.get();
+  if (session == nullptr) return {};
+  const process_gate gate(gate_section::tls_session);
+  SSL_CTX* const own = SSL_get_SSL_CTX(session);
+  STACK_OF(X509)* own_chain = nullptr;
+  SSL_CTX_get_extra_chain_certs(own, &own_chain);
+  const bool is_verified = SSL_get_verify_result(session) == X509_V_OK;
+  return {
+      .server = first_to_expire(nullptr, is_verified ? SSL_get0_verified_chain(session) : nullptr),
+      .client = first_to_expire(SSL_CTX_get0_certificate(own), own_chain)};
 }
 
 // Converts the result of a failed OpenSSL call to the convention of stream_socket.
