@@ -62,7 +62,7 @@ void write(const std::string& path, X509& c, EVP_PKEY* key) {
 
 struct authority::parts {
   owned<EVP_PKEY> key = new_key();
-  owned<X509> certificate = certify("authority", *key, std::chrono::hours(1));
+  owned<X509> certificate = certify("authority", *key, std::chrono::days(365));
 };
 
 authority::authority() : parts_(std::make_unique<parts>()) {

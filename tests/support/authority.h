@@ -28,7 +28,7 @@ class authority {
   // from a day ago until `left` from now, and its private key. Returns the path. What was there
   // before is replaced.
   std::string issue(const std::string& name, const std::string& subjects,
-                    std::chrono::seconds left = std::chrono::hours(1)) const;
+                    std::chrono::seconds left = std::chrono::days(365)) const;
 
  private:
   struct parts;

@@ -8,8 +8,9 @@ find_package(fmt REQUIRED)
 set(tool ${PROJECT_SOURCE_DIR}/tools/redlock)
 redlock_test(diagnosis_test
   SOURCES diagnosis_test.cc deployment_diagnosis_test.cc list_change_test.cc remedies_test.cc
-    running_clients_test.cc vote_map_test.cc
+    headroom_test.cc running_clients_test.cc vote_map_test.cc
     ${tool}/diagnostics/deployment_diagnosis.cc ${tool}/diagnostics/diagnosis.cc
+    ${tool}/diagnostics/headroom.cc
     ${tool}/diagnostics/list_change.cc ${tool}/diagnostics/remedies.cc
     ${tool}/diagnostics/running_clients.cc ${tool}/diagnostics/vote_map.cc ${tool}/output/text.cc
   LINK redlock::redlock fmt::fmt LABEL ${unit_unless_sanitized})
@@ -53,6 +54,14 @@ if(REDLOCK_TLS)
     set_tests_properties(tool_${subject} PROPERTIES LABELS live TIMEOUT 600)
   endforeach()
 endif()
+# AFailover waits for whole guards, so only the stage `monitoring` runs it.
+set(probes EachTopology AMaster)
+if(REDLOCK_TLS)
+  list(APPEND probes Tls)
+endif()
+add_test(NAME tool_probe
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/probe_test.py $<TARGET_FILE:redlock_tool> ${probes})
+set_tests_properties(tool_probe PROPERTIES LABELS live TIMEOUT 600)
 set_tests_properties(tool_run PROPERTIES COST 100)  # it takes long, so it goes first
 add_dependencies(live clock_shim)
 set_property(TEST tool_doctor PROPERTY ENVIRONMENT "REDLOCK_CLOCK_SHIM=$<TARGET_FILE:clock_shim>")

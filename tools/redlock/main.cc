@@ -33,7 +33,7 @@ struct perform {
   int operator()(const status_request& r) const { return status(r); }
   int operator()(const list_request& r) const { return list(r); }
   int operator()(const top_request& r) const { return top(r); }
-  int operator()(const nodes_request& r) const { return nodes(r); }
+  int operator()(const nodes_request& r) const { return r.prometheus ? probe(r.nodes) : nodes(r); }
   int operator()(const doctor_request& r) const { return doctor(r); }
   int operator()(const bench_request& r) const { return bench(r); }
   int operator()(const sandbox_request& r) const { return sandbox(r); }

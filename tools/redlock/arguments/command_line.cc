@@ -300,6 +300,10 @@ class command_line {
     const auto r = std::make_shared<nodes_request>();
     subcommand& app = add(r, "nodes", "[OPTIONS]", "Show the state of each node", [this, r] {
       expect_no_words();
+      const bool is_gate = r->required != nodes_request::voters::unspecified || r->wait.count() > 0;
+      if (r->prometheus && (r->json || is_gate || r->after_restart)) {
+        refuse("--prometheus cannot be combined with --json, --require, --wait or --after-restart");
+      }
       if (r->after_restart && (r->required != nodes_request::voters::all || r->wait.count() == 0)) {
         refuse("--after-restart needs --require all and --wait");
       }
@@ -318,6 +322,9 @@ class command_line {
     app.add_flag("--after-restart", r->after_restart,
                  "Also wait until all nodes vote for running clients, which can take a whole "
                  "guard; use this between two restarts");
+    app.add_flag("--prometheus", r->prometheus,
+                 "Print metrics for node_exporter's textfile collector, and exit with 0 even in an "
+                 "outage; this takes locks, so it needs the clients' user");
     add_max_ttl(app, r->nodes);
     add_guards(app, r->nodes);
   }

@@ -83,6 +83,7 @@ struct nodes_request {
   voters required = voters::unspecified;
   std::chrono::nanoseconds wait{0};
   bool after_restart = false;
+  bool prometheus = false;
   bool json = false;
 };
 
@@ -124,6 +125,7 @@ using request = std::variant<text_request, run_request, acquire_request, renew_r
 [[nodiscard]] int list(const list_request& r);
 [[nodiscard]] int top(const top_request& r);
 [[nodiscard]] int nodes(const nodes_request& r);
+[[nodiscard]] int probe(const options& o);  // nodes --prometheus
 [[nodiscard]] int doctor(const doctor_request& r);
 [[nodiscard]] int bench(const bench_request& r);
 [[nodiscard]] int sandbox(const sandbox_request& r);

@@ -12,6 +12,7 @@
 #include "arguments/request.h"
 #include "diagnostics/deployment_diagnosis.h"
 #include "diagnostics/diagnosis.h"
+#include "diagnostics/headroom.h"
 #include "diagnostics/long_locks.h"
 #include "diagnostics/node_reports.h"
 #include "diagnostics/replicas.h"
@@ -104,6 +105,10 @@ examination examine_nodes(const options& o) {
   // After the masters, since a dead master is why its replicas are out of sync.
   const auto general = std::ranges::find(found, std::string(), &finding::node);
   found.insert(general, of_replicas.begin(), of_replicas.end());
+  const std::vector<finding> of_headroom = diagnose_headroom(
+      all, std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now()));
+  found.insert(std::ranges::find(found, std::string(), &finding::node), of_headroom.begin(),
+               of_headroom.end());
   for (const node_report& n : all) remark += flush_note(n);
   remark +=
       "doctor cannot see other clients' node lists: compare a different one with --change-to.";

@@ -12,6 +12,7 @@
 #include "diagnostics/client_view.h"
 #include "diagnostics/list_change.h"
 #include "diagnostics/remedies.h"
+#include "redlock/detail/certificate_dates.h"
 
 namespace redlock::tool {
 
@@ -52,6 +53,7 @@ struct node_report {
   std::chrono::nanoseconds round_trip{0};
   std::vector<std::string> flushes;  // those of FLUSHALL and FLUSHDB that it has run
   bool is_declared_durable = false;
+  detail::tls_dates certificates = {};
 };
 
 enum class severity {

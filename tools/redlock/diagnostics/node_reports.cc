@@ -291,6 +291,7 @@ std::vector<node_report> ask_nodes(const options& o, const vote_map& map) {
       all[i].error = why.what();
       all[i].cause = detail::cause_of(why);
     }
+    all[i].certificates = to.certificates();
   });
   return all;
 }
