@@ -31,10 +31,15 @@ nb::object described(const std::optional<failure>& why) {
 // A forked child gets a new lock_manager at its first call.
 struct manager {
   explicit manager(const nb::dict& given) : chosen(manager_options({given})) {}
+  manager(const manager&) = delete;
+  manager& operator=(const manager&) = delete;
+  ~manager() {
+    if (current->is_inherited()) current->readings->detach();  // That session is never destroyed.
+  }
 
   lock_manager& locks() {
     if (current->is_inherited()) {
-      current = make_local<session>(chosen);
+      current = make_local<session>(chosen, current->readings);
       if (is_closed) static_cast<void>(current->locks->close().get());
     }
     return *current->locks;
@@ -57,11 +62,12 @@ struct manager {
 
   std::unique_ptr<call> close() {
     is_closed = true;
+    current->readings->close();
     return start_call(locks().close());
   }
 
   const options chosen;
-  std::shared_ptr<session> current = make_local<session>(chosen);
+  std::shared_ptr<session> current = make_local<session>(chosen, std::make_shared<meter>());
   bool is_closed = false;
 };
 
@@ -121,6 +127,30 @@ nb::object holders(const call& c) {
 nb::tuple leader(const call& c) {
   const leader_info& seen = *c.get<leader_info>();
   return nb::make_tuple(decoded(seen.value), seen.term.value_or(0), decoded(seen.token));
+}
+
+detail::metric_labels labels_in(const nb::tuple& pairs) {
+  detail::metric_labels all;
+  for (const nb::handle pair : pairs) {
+    all.emplace_back(converted<std::string>("labels", pair[0]),
+                     converted<std::string>("labels", pair[1]));
+  }
+  return all;
+}
+
+nb::list families(const meter& from, const nb::tuple& common, bool only_counters) {
+  nb::list all;
+  for (const detail::metric_family& f : from.families(labels_in(common))) {
+    if (only_counters && f.type != detail::metric_type::counter) continue;
+    nb::list samples;
+    for (const detail::metric_sample& s : detail::samples_of(f)) {
+      const nb::dict labels;
+      for (const auto& [name, value] : s.labels) labels[name.c_str()] = decoded(value);
+      samples.append(nb::make_tuple(s.name.c_str(), labels, s.value));
+    }
+    all.append(nb::make_tuple(f.name.c_str(), f.help.c_str(), type_name(f.type), samples));
+  }
+  return all;
 }
 
 nb::list take_keys(key_mailbox& from) {
@@ -210,7 +240,15 @@ void define(nb::module_& m) {
       .def("acquire", &manager::acquire, nb::arg(), nb::arg().none())
       .def("long_wait", [](const manager& of) { return seconds_of(of.chosen.long_wait); })
       .def("inspect", &manager::inspect, nb::arg().none())
+      .def("meter", [](const manager& of) { return of.current->readings; })
       .def("close", &manager::close);
+  nb::class_<meter>(m, "Meter")
+      .def("is_open", &meter::is_open)
+      .def("is_detached", &meter::is_detached)
+      .def("families", families);
+  m.def("fault_in_labels", [](const nb::tuple& pairs) {
+    return printable(detail::fault_in_labels(labels_in(pairs)));
+  });
   nb::class_<candidate>(m, "Candidate")
       .def(nb::init<manager&, nb::dict>(), nb::keep_alive<1, 2>())
       .def("acquire", &candidate::acquire)

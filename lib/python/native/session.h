@@ -8,6 +8,7 @@
 #include <set>
 
 #include "python/native/mailbox.h"
+#include "python/native/meter.h"
 #include "redlock/lock_manager.h"
 
 namespace redlock::python {
@@ -60,7 +61,8 @@ inline const std::shared_ptr<interpreter_state>& this_interpreter() {
 
 // A lock_manager of one process, whose events go to its interpreter's log.
 struct session : process_local, std::enable_shared_from_this<session> {
-  explicit session(options o) : key_space(key_space_of(o)) {
+  session(options o, std::shared_ptr<meter> m)
+      : key_space(key_space_of(o)), readings(std::move(m)) {
     o.on_event = [this](const event& e) {
       const bool is_routine = e.kind == event_kind::granted || e.kind == event_kind::released;
       home->count_dropped(e.missed);
@@ -74,9 +76,11 @@ struct session : process_local, std::enable_shared_from_this<session> {
     };
     locks = std::make_unique<lock_manager>(std::move(o));
     home->sessions.insert(this);
+    readings->attach(*locks);
   }
   ~session() {
     home->sessions.erase(this);
+    readings->detach();
     without_gil([this] { locks.reset(); });
   }
 
@@ -87,6 +91,7 @@ struct session : process_local, std::enable_shared_from_this<session> {
 
   const std::shared_ptr<interpreter_state> home = this_interpreter();
   const std::string key_space;
+  const std::shared_ptr<meter> readings;
   std::unique_ptr<lock_manager> locks;
   bool must_stay_open = false;  // Closing it would release a daemon thread's lock.
 

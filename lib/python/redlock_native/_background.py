@@ -14,6 +14,7 @@ from ._callers import are_threads_patched, unpatched
 logger = logging.getLogger("redlock_native")
 _CHORES_EVERY = 0.1  # seconds
 _chores: set[Callable[[], bool]] = set()
+at_close: set[Callable[[], None]] = set()  # chores that a close() or an exit must not leave undone
 
 
 def _report() -> None:
@@ -118,6 +119,11 @@ def repeat(chore: Callable[[], bool]) -> None:
     if chore not in _chores:
         _chores.add(chore)
         _native.end_await_events()
+
+
+def run_at_close() -> None:
+    for chore in list(at_close):
+        chore()
 
 
 def stop() -> None:

@@ -26,6 +26,7 @@ def _begin_exit() -> None:
     """The native module acts after the last Python code, so later exit handlers can use locks."""
     try:
         _background.stop()
+        _background.run_at_close()
     finally:
         frames = sys._current_frames()
         _native.begin_exit(set(frames))

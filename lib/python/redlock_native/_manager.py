@@ -176,10 +176,12 @@ class LockManager:
     def close(self) -> None:
         """Ends all waits with ShutDown, and releases all leases. Keys on silent nodes expire."""
         wait(self._native.close())
+        _background.run_at_close()
 
     async def close_async(self) -> None:
         """Like close()."""
         await wait_async(self._native.close())
+        _background.run_at_close()
 
     def __enter__(self) -> Self:
         return self

@@ -1,0 +1,151 @@
+"""redlock_native.prometheus, as a collector and in multiprocess mode."""
+
+import textwrap
+import weakref
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+import pytest
+from live import ask, wait_until
+from prometheus_client import CollectorRegistry, generate_latest
+from prometheus_client.multiprocess import MultiProcessCollector
+from prometheus_client.parser import text_string_to_metric_families
+from redlock_native import LockManager
+from redlock_native.prometheus import export
+from rig import PATCH, PATIENT, Sandbox, program, run, running
+
+EXPORTING = """
+from redlock_native.prometheus import export
+locks = r.LockManager(**PATIENT)
+export(locks)
+
+def use(times):
+    for _ in range(times):
+        locks.lock(NAME).acquire().release()
+"""
+
+
+def exporting(code: str) -> str:
+    return EXPORTING + textwrap.dedent(code)
+
+
+def grants(registry: CollectorRegistry, **labels: str) -> float | None:
+    return registry.get_sample_value("redlock_acquires_total", {"result": "granted"} | labels)
+
+
+def test_managers_share_a_page_on_which_labels_stay_text(
+        locks: LockManager, rival: LockManager, name: str) -> None:
+    registry, odd = CollectorRegistry(), 'é"} 1\n\\'
+    with ThreadPoolExecutor(4) as pool:
+        list(pool.map(export, [locks, rival] * 2, [{"site": odd}, None] * 2, [registry] * 4))
+    with locks.election(name.encode() + b'"\xff'):
+        page = generate_latest(registry).decode()
+    assert len(set(page.splitlines())) == len(page.splitlines())
+    assert (grants(registry, site=odd), grants(registry)) == (1, 0)
+    samples = [s[:3] for f in text_string_to_metric_families(page) for s in f.samples]
+    assert ("redlock_election_leaders", {"site": odd, "election": name + '"\\xff'}, 1) in samples
+    assert ("redlock_acquire_seconds_bucket", {"site": odd, "le": "+Inf"}, 1) in samples
+
+
+def test_bad_arguments_are_refused(locks: LockManager, rival: LockManager) -> None:
+    export(locks, {"a": "1"}, registry := CollectorRegistry())
+    for labels in ({"a": "1"}, {"a": "1", "b": ""}, {"node": "x"}, {"my-name": "x"}):
+        with pytest.raises(ValueError, match="label"):
+            export(rival, labels, registry)
+    for arguments in ((None,), (rival, {"a": 1}), (rival, ["a"]), (rival, {}, None)):
+        with pytest.raises(TypeError, match="must be a"):
+            export(*arguments)
+
+
+def test_a_closed_manager_shows_no_outage_and_can_be_replaced(
+        locks: LockManager, rival: LockManager, name: str) -> None:
+    export(locks, registry=(registry := CollectorRegistry()))
+    locks.lock(name).acquire().release()
+    locks.close()
+    assert (grants(registry), registry.get_sample_value("redlock_quorum")) == (1, None)
+    export(rival, registry=registry)
+    assert (grants(registry), registry.get_sample_value("redlock_quorum")) == (0, 2)
+
+
+def test_exporting_keeps_no_manager_alive(servers: Sandbox, name: str) -> None:
+    manager, registry = LockManager(client_name=name, **PATIENT), CollectorRegistry()
+    export(manager, registry=registry)
+    wait_until(lambda: name in ask(servers.ports[0], "CLIENT", "LIST"), "it has connected")
+    reference = weakref.ref(manager)
+    del manager
+    assert reference() is None and generate_latest(registry) == b""
+    wait_until(lambda: name not in ask(servers.ports[0], "CLIENT", "LIST"), "it has disconnected")
+
+
+def test_a_scrape_in_a_forked_child_starts_nothing(name: str) -> None:
+    run(exporting("""
+        from prometheus_client import REGISTRY
+        value = REGISTRY.get_sample_value
+        use(2)
+        if os.fork():
+            sys.exit(os.wait()[1] != 0)
+        descriptors = os.listdir("/proc/self/fd")
+        assert (value("redlock_acquire_seconds_count"), value("redlock_quorum")) == (0, None)
+        assert os.listdir("/proc/self/fd") == descriptors
+        use(1)
+        assert (value("redlock_acquire_seconds_count"), value("redlock_quorum")) == (1, 2)
+    """), name)
+
+
+def test_only_this_module_needs_prometheus_client(name: str) -> None:
+    done = run(EXPORTING, name, "import sys; sys.modules['prometheus_client'] = None", status=1)
+    assert done.stderr.endswith("with the extra [prometheus].\n")
+
+
+class TestMultiprocessMode:
+    @pytest.fixture(autouse=True)
+    def directory(self, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+        monkeypatch.setenv("PROMETHEUS_MULTIPROC_DIR", str(tmp_path))
+        self.registry = CollectorRegistry()
+        MultiProcessCollector(self.registry)
+
+    def test_it_has_only_counters_which_start_at_0(self, name: str) -> None:
+        run(exporting("os._exit(0)"), name)
+        assert {family.type for family in self.registry.collect()} == {"counter"}
+        assert self.registry.get_sample_value("redlock_losses_total", {"reason": "ran_out"}) == 0
+
+    @pytest.mark.parametrize("end", [
+        "pass", "del locks", "locks.close(); os._exit(0)",
+        "asyncio.run(locks.close_async()); os._exit(0)", "export(locks)",
+    ])
+    def test_the_last_counts_are_written_once(self, name: str, end: str) -> None:
+        run(exporting(f"use(3); {end}"), name)
+        assert grants(self.registry) == 3
+
+    @pytest.mark.parametrize("before", ["", PATCH], ids=["unpatched", "patched"])
+    def test_a_running_process_writes_its_counts(self, name: str, before: str) -> None:
+        with running(program(exporting("use(3); print(); time.sleep(200)"), name, before)) as one:
+            one.stdout.readline()
+            wait_until(lambda: grants(self.registry) == 3, "the counts are written")
+
+    def test_forks_threads_and_a_new_manager_count_nothing_twice(self, name: str) -> None:
+        run(exporting("""
+            import multiprocessing
+            use(2)
+            r.LockManager().close()  # writes those two
+            use(1)
+            for times in (0, 2, 5):
+                multiprocessing.get_context("fork").Process(target=use, args=[times]).start()
+            locks = r.LockManager(**PATIENT)
+            export(locks)
+            use(10)
+            sys.setswitchinterval(1e-6)
+            for _ in range(8):
+                threading.Thread(target=locks.close).start()
+        """), name)
+        assert grants(self.registry) == 20
+
+    def test_a_lost_directory_is_logged_and_stops_no_lock(self, name: str) -> None:
+        done = run(exporting("""
+            os.environ["PROMETHEUS_MULTIPROC_DIR"] += "/missing"
+            if os.fork():
+                sys.exit(os.wait()[1] != 0)
+            use(1)
+            locks.close()
+        """), name)
+        assert "cannot write to PROMETHEUS_MULTIPROC_DIR" in done.stderr
