@@ -87,7 +87,7 @@ sets_of() {
         ;;
       etcd) echo etcd-server ;;
       plots) echo gnuplot-nox python3-rich ;;
-      monitoring) echo prometheus python3 gnuplot-nox ;;
+      monitoring) echo prometheus prometheus-node-exporter python3 gnuplot-nox ;;
       manifests) echo docker-compose etcd-server openssl python3 ;;
       postgresql) sets_of server && echo postgresql python3-psycopg ;;
       test)
@@ -161,7 +161,7 @@ install() {
   for package; do
     case $package in
       etcd-server) update-rc.d etcd disable >/dev/null 2>&1 || true ;;
-      *-server | postgresql | prometheus) update-rc.d "$package" disable >/dev/null 2>&1 || true ;;
+      *-server | postgresql | prometheus*) update-rc.d "$package" disable >/dev/null 2>&1 || true ;;
     esac
   done
   return $result

@@ -1,5 +1,5 @@
-# Prometheus alert rules for the metrics of redlock::prometheus. Each has a suggested action,
-# and docs/runbook.md#symptoms has the details.
+# Prometheus alert rules for the metrics of redlock's clients and of its probe (docs/monitoring.md).
+# Each has a suggested action, and docs/runbook.md#symptoms has the details.
 #
 # In Kubernetes, one job can hold unrelated applications. The rules tell them apart by the labels
 # namespace, service, app and app_kubernetes_io_name; add your own to those lists if you use others.
@@ -8,22 +8,24 @@ groups:
   - name: redlock
     rules:
       - alert: RedlockNoQuorum
-        # Versions before 0.3.0 lack redlock_voters.
+        # Versions before 0.3.0 lack redlock_voters. The probe has its own rule below.
         expr: >-
           (max without (node) (redlock_voters) or sum without (node, exported_node) (redlock_node_votes))
           < max without (node) (redlock_quorum)
+          unless max without (node) (redlock_probe_timestamp_seconds)
         for: 10s
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} cannot acquire locks: only {{ $value }} nodes can vote"
           action: "Run `redlock nodes` to see why nodes do not vote. Do not restart one that is only full."
 
+      # A rolling restart of three masters leaves no spare for a little over three minutes.
       - alert: RedlockQuorumAtRisk
         expr: >-
           (max without (node) (redlock_voters) or sum without (node, exported_node) (redlock_node_votes))
           == max without (node) (redlock_quorum)
           and count without (node, exported_node) (redlock_node_votes) > max without (node) (redlock_quorum)
-        for: 1m
+        for: 5m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} will lose its quorum if one more node fails"
@@ -164,3 +166,54 @@ groups:
             unlisted_sentinels: list all Sentinels in the URI.
             clock_rate: set chrony's maxslewrate to 3000 on servers and clients.
             lost_keys: the client's log names the resource; look for a flush or a forced release.
+
+      # The remaining rules need the probe, and are silent without it.
+
+      # A probe's result stays until the next one, so this waits for several failures in a row.
+      - alert: RedlockNoQuorum
+        expr: max without (node) (redlock_voters < redlock_quorum and redlock_probe_timestamp_seconds)
+        for: 2m
+        labels: {severity: critical, source: probe}
+        annotations:
+          summary: "The probe on {{ $labels.instance }} cannot acquire locks: only {{ $value }} nodes can vote"
+          action: "Run `redlock nodes --require all` to see why nodes do not vote. Do not restart one that is only full."
+
+      # From 30 days ahead, or in the last quarter of its lifetime if that is shorter.
+      - alert: RedlockCertificateExpires
+        expr: >-
+          min by (job, namespace, service, app, app_kubernetes_io_name, node) (label_replace(
+          redlock_node_certificate_expiry_timestamp_seconds - time() <= clamp_max(
+          (redlock_node_certificate_expiry_timestamp_seconds
+          - redlock_node_certificate_start_timestamp_seconds) / 4, 30 * 86400),
+          "node", "$1", "exported_node", "(.+)"))
+          or min without (node) (
+          redlock_client_certificate_expiry_timestamp_seconds - time() <= clamp_max(
+          (redlock_client_certificate_expiry_timestamp_seconds
+          - redlock_client_certificate_start_timestamp_seconds) / 4, 30 * 86400))
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            A certificate of {{ or $labels.node (print "the client on " $labels.instance) }}
+            expires in {{ $value | humanizeDuration }}
+          action: "Renew it, or the CA's if that expires first. `redlock doctor` shows the date."
+
+      - alert: RedlockMemoryNearlyFull
+        expr: >-
+          max by (job, namespace, service, app, app_kubernetes_io_name, node) (label_replace(
+          redlock_node_memory_used_bytes / redlock_node_memory_limit_bytes >= 0.8,
+          "node", "$1", "exported_node", "(.+)"))
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.node }} uses {{ $value | humanizePercentage }} of its memory"
+          action: "Free memory or raise maxmemory, but keep noeviction. Do not restart or flush it."
+
+      # The range also covers a file or a node_exporter that has disappeared, for a day.
+      - alert: RedlockProbeStopped
+        expr: time() - max by (job, instance) (last_over_time(redlock_probe_timestamp_seconds[1d])) > 180
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "The probe on {{ $labels.instance }} has not reported for {{ $value | humanizeDuration }}"
+          action: "There, check redlock-probe.timer, `journalctl -u redlock-probe`, and node_exporter."

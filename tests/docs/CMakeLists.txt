@@ -16,6 +16,10 @@ docs_test(links ${here}/links_test.sh)
 docs_test(example_testing example_testing)
 if(TARGET redlock_tool)
   docs_test(options ${here}/options_test.sh $<TARGET_FILE:redlock_tool>)
+  add_executable(metrics_page metrics_page.cc)
+  target_link_libraries(metrics_page PRIVATE redlock::redlock redlock_flags)
+  docs_test(metrics $<TARGET_FILE:redlock_tool> sandbox -n 1 -- ${here}/metrics_test.py
+    $<TARGET_FILE:metrics_page>)
   docs_test(fencing ${here}/run.sh $<TARGET_FILE:redlock_tool> ${here}/fencing_test.py)
   docs_test(cli ${here}/run.sh $<TARGET_FILE:redlock_tool> ${here}/cli_test.py)
   docs_test(c_program ${here}/c_program_test.sh $<TARGET_FILE:redlock_tool> $<TARGET_FILE:redlock_c>

@@ -37,6 +37,11 @@ def rules_of(block: str) -> list[str]:
     return words[words.index("SETUSER") + 2 :]
 
 
+def probe_command() -> list[str]:
+    """The command of the probe's service. It writes redlock.prom in the current directory."""
+    return shlex.split(re.findall("(?m)^ExecStart=(.*)", page("deploy/redlock-probe.service"))[0])
+
+
 class Server(SandboxServer):
     def order(self, *command: str) -> None:
         reply = ask(self.port, *command)

@@ -22,10 +22,11 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from manual import DOCS, blocks_of, page, rules_of
+from manual import DOCS, blocks_of, page, probe_command, rules_of
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 from live import free_port, wait_until
+from signals import send_signal
 
 if len(sys.argv) < 2:
     sys.exit(__doc__)
@@ -137,7 +138,8 @@ class TheMasters(unittest.TestCase):
         child = self.enterContext(subprocess.Popen(
             ["sh", "-ec", self.as_user("locker", command)], cwd=self.work, env=self.environment,
             start_new_session=True))
-        self.addCleanup(lambda: child.poll() is None and os.killpg(child.pid, signal.SIGTERM))
+        self.addCleanup(
+            lambda: child.poll() is None and send_signal(child.pid, signal.SIGTERM, group=True))
         return child
 
     def ask(self, master: Master, user: str | None, *command: str) -> str:
@@ -151,6 +153,16 @@ class TheMasters(unittest.TestCase):
         self.assertEqual(self.first_check.splitlines()[-1], "locked")
         findings = json.loads(self.sh(self.as_user("locker", "redlock doctor --json")))
         self.assertEqual([(f["severity"], f["finding"]) for f in findings], [("weak", "host")])
+
+    def test_the_probe_replaces_its_file_unless_it_cannot_run(self) -> None:
+        probe = shlex.join(probe_command())
+        healthy = self.sh(self.as_user("locker", f"{probe}; cat redlock.prom"))
+        self.assertIn("\nredlock_voters 3\n", healthy)
+        for gauge in ("memory_limit_bytes", "certificate_expiry_timestamp_seconds"):
+            self.assertEqual(healthy.count(f"\nredlock_node_{gauge}{{"), 3)
+        self.assertEqual(self.sh(f"{probe} 2>/dev/null || cat redlock.prom"), healthy)
+        denied = self.sh(self.as_user("client", f"{probe}; cat redlock.prom"))
+        self.assertIn("\nredlock_voters 0\n", denied)
 
     def test_they_refuse_plain_text_and_clients_without_a_password(self) -> None:
         for master in self.masters:

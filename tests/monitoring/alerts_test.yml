@@ -57,12 +57,14 @@ tests:
       - {series: 'redlock_node_up{job="app",instance="a",node="n2"}', values: '1x60'}
       - {series: 'redlock_node_up{job="app",instance="a",node="n3"}', values: '0x60'}
       - {series: 'redlock_node_votes{job="app",instance="a",node="n1"}', values: '1x60'}
-      - {series: 'redlock_node_votes{job="app",instance="a",node="n2"}', values: '1x30 0x29'}
+      - {series: 'redlock_node_votes{job="app",instance="a",node="n2"}', values: '1x36 0x23'}
       - {series: 'redlock_node_votes{job="app",instance="a",node="n3"}', values: '0x60'}
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
-        eval_time: 2m
-        exp_samples: [{labels: '{alertname="RedlockQuorumAtRisk"}', value: 1}]
+        eval_time: 5m
+        exp_samples:
+          - {labels: '{alertname="RedlockQuorumAtRisk"}', value: 1}
+          - {labels: '{alertname="RedlockNodeDown"}', value: 1}
       - expr: count by (alertname, node) (ALERTS{alertstate="firing"})
         eval_time: 9m
         exp_samples:
@@ -174,3 +176,95 @@ tests:
         exp_samples:
           - {labels: '{alertname="RedlockNodeRefusesWrites",node="n1",code="OOM"}', value: 1}
           - {labels: '{alertname="RedlockNoLeader",election="e"}', value: 1}
+
+  # A rolling restart, in which the probe sees no spare for four minutes.
+  - interval: 30s
+    input_series:
+      - {series: 'redlock_probe_timestamp_seconds{job="app",instance="a"}', values: '0+30x20'}
+      - {series: 'redlock_quorum{job="app",instance="a"}', values: '2x20'}
+      - {series: 'redlock_voters{job="app",instance="a"}', values: '3 2x7 3x11'}
+      - {series: 'redlock_node_up{job="app",instance="a",node="n1"}', values: '1x20'}
+      - {series: 'redlock_node_up{job="app",instance="a",node="n2"}', values: '1x20'}
+      - {series: 'redlock_node_up{job="app",instance="a",node="n3"}', values: '1x20'}
+      - {series: 'redlock_node_votes{job="app",instance="a",node="n1"}', values: '1 0x2 1x16'}
+      - {series: 'redlock_node_votes{job="app",instance="a",node="n2"}', values: '1x3 0x1 1x14'}
+      - {series: 'redlock_node_votes{job="app",instance="a",node="n3"}', values: '1x5 0x2 1x11'}
+    promql_expr_test:
+      - {expr: 'count_over_time(ALERTS{alertstate="firing"}[1h])', eval_time: 10m, exp_samples: []}
+
+  # The first probe fails, and a later one whose result stays for a minute. Then all fail.
+  - interval: 30s
+    input_series:
+      - {series: 'redlock_probe_timestamp_seconds{job="app",instance="a"}', values: '0+30x30'}
+      - {series: 'redlock_quorum{job="app",instance="a"}', values: '2x30'}
+      - {series: 'redlock_voters{job="app",instance="a"}', values: '0 3x7 0 0 3x8 0x10'}
+    promql_expr_test:
+      - {expr: 'count_over_time(ALERTS{alertstate="firing"}[1h])', eval_time: 11m, exp_samples: []}
+      - expr: count by (alertname, severity) (ALERTS{alertstate="firing"})
+        eval_time: 12m
+        exp_samples:
+          - {labels: '{alertname="RedlockNoQuorum",severity="critical"}', value: 1}
+
+  # After five minutes, the file of a gets old and that of b disappears. c only misses one probe.
+  - interval: 30s
+    input_series:
+      - {series: 'redlock_probe_timestamp_seconds{job="app",instance="a"}', values: '0+30x10 300x109'}
+      - {series: 'redlock_probe_timestamp_seconds{job="app",instance="b"}', values: '0+30x10 stale'}
+      - {series: 'redlock_probe_timestamp_seconds{job="app",instance="c"}', values: '0+30x10 300 360+30x108'}
+    promql_expr_test:
+      - {expr: 'count_over_time(ALERTS{alertstate="firing"}[1h])', eval_time: 9m, exp_samples: []}
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 11m
+        exp_samples:
+          - {labels: '{alertname="RedlockProbeStopped",instance="a"}', value: 1}
+          - {labels: '{alertname="RedlockProbeStopped",instance="b"}', value: 1}
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 1h
+        exp_samples:
+          - {labels: '{alertname="RedlockProbeStopped",instance="a"}', value: 1}
+          - {labels: '{alertname="RedlockProbeStopped",instance="b"}', value: 1}
+
+  # Of two years, n1 has 29 days left and n2 has 31. Of one day, n3 has 5 hours left and n4 has 7.
+  # The clients a to d are like these four.
+  - interval: 30s
+    input_series:
+      - {series: 'redlock_node_certificate_start_timestamp_seconds{job="app",instance="a",node="n1"}', values: '-60566400+0x20'}
+      - {series: 'redlock_node_certificate_expiry_timestamp_seconds{job="app",instance="a",node="n1"}', values: '2505600x20'}
+      - {series: 'redlock_client_certificate_start_timestamp_seconds{job="app",instance="a"}', values: '-60566400+0x20'}
+      - {series: 'redlock_client_certificate_expiry_timestamp_seconds{job="app",instance="a"}', values: '2505600x20'}
+      - {series: 'redlock_node_certificate_start_timestamp_seconds{job="app",instance="a",node="n2"}', values: '-60393600+0x20'}
+      - {series: 'redlock_node_certificate_expiry_timestamp_seconds{job="app",instance="a",node="n2"}', values: '2678400x20'}
+      - {series: 'redlock_client_certificate_start_timestamp_seconds{job="app",instance="b"}', values: '-60393600+0x20'}
+      - {series: 'redlock_client_certificate_expiry_timestamp_seconds{job="app",instance="b"}', values: '2678400x20'}
+      - {series: 'redlock_node_certificate_start_timestamp_seconds{job="app",instance="a",node="n3"}', values: '-68400+0x20'}
+      - {series: 'redlock_node_certificate_expiry_timestamp_seconds{job="app",instance="a",node="n3"}', values: '18000x20'}
+      - {series: 'redlock_client_certificate_start_timestamp_seconds{job="app",instance="c"}', values: '-68400+0x20'}
+      - {series: 'redlock_client_certificate_expiry_timestamp_seconds{job="app",instance="c"}', values: '18000x20'}
+      - {series: 'redlock_node_certificate_start_timestamp_seconds{job="app",instance="a",node="n4"}', values: '-61200+0x20'}
+      - {series: 'redlock_node_certificate_expiry_timestamp_seconds{job="app",instance="a",node="n4"}', values: '25200x20'}
+      - {series: 'redlock_client_certificate_start_timestamp_seconds{job="app",instance="d"}', values: '-61200+0x20'}
+      - {series: 'redlock_client_certificate_expiry_timestamp_seconds{job="app",instance="d"}', values: '25200x20'}
+    promql_expr_test:
+      - expr: count by (alertname, node, instance) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples:
+          - {labels: '{alertname="RedlockCertificateExpires",node="n1"}', value: 1}
+          - {labels: '{alertname="RedlockCertificateExpires",node="n3"}', value: 1}
+          - {labels: '{alertname="RedlockCertificateExpires",instance="a"}', value: 1}
+          - {labels: '{alertname="RedlockCertificateExpires",instance="c"}', value: 1}
+
+  # Two probes see n1 at 80 %. n2 has only a brief peak, and n3 hides its limit.
+  - interval: 30s
+    input_series:
+      - {series: 'redlock_node_memory_used_bytes{job="app",instance="a",node="n1"}', values: '80x20'}
+      - {series: 'redlock_node_memory_limit_bytes{job="app",instance="a",node="n1"}', values: '100x20'}
+      - {series: 'redlock_node_memory_used_bytes{job="app",instance="b",node="n1"}', values: '80x20'}
+      - {series: 'redlock_node_memory_limit_bytes{job="app",instance="b",node="n1"}', values: '100x20'}
+      - {series: 'redlock_node_memory_used_bytes{job="app",instance="a",node="n2"}', values: '79x9 99 79x9'}
+      - {series: 'redlock_node_memory_limit_bytes{job="app",instance="a",node="n2"}', values: '100x20'}
+      - {series: 'redlock_node_memory_used_bytes{job="app",instance="a",node="n3"}', values: '99x20'}
+    promql_expr_test:
+      - expr: count by (alertname, node) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples:
+          - {labels: '{alertname="RedlockMemoryNearlyFull",node="n1"}', value: 1}
