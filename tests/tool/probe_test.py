@@ -4,15 +4,19 @@
 import json
 import os
 import re
+import select
+import socket
 import subprocess
 import sys
 import tempfile
+import threading
 import time
 import unittest
 from pathlib import Path
 
 sys.path += [str(Path(__file__).resolve().parents[1] / name) for name in ("support", "docs")]
 from dated_certificates import DAY, issue, tls_master
+from front import front
 from live import ask, wait_until
 from manual import Server, blocks_of, rules_of, words_of
 from sandboxes import run_sandbox
@@ -104,6 +108,22 @@ class AMaster(OnASandbox):
         self.assertEqual((full["voters"], full["node_memory_limit_bytes"]), ([0], [1000]))
         server.order("ACL", "SETUSER", "locker", "-info")
         self.assertEqual([name for name in probe(nodes) if "memory" in name], [])
+
+    def test_its_memory_is_read_without_waiting_for_the_scratch_lock(self) -> None:
+        nodes, (server,) = self.start("-n", "1")
+        has_asked = threading.Event()
+
+        def hold_locks_back(client: socket.socket) -> None:
+            with socket.create_connection(("127.0.0.1", server.port)) as master:
+                while data := (source := select.select([client, master], [], [])[0][0]).recv(65536):
+                    if data == b"*2\r\n$4\r\nINFO\r\n$6\r\nmemory\r\n":
+                        has_asked.set()
+                    if b"redlock-doctor/" in data:
+                        has_asked.wait()
+                    (master if source is client else client).sendall(data)
+
+        with front(hold_locks_back) as port:
+            self.assertEqual(probe(nodes.replace(f":{server.port}", f":{port}"))["voters"], [1])
 
     def test_only_a_wrong_command_line_fails(self) -> None:
         nodes, _ = self.start("-n", "1")

@@ -26,14 +26,18 @@ class probe_run {
  public:
   void run(const options& o) {
     const vote_map map = find_votes(o);
+    // These run meanwhile, since the locks of a large, distant cluster can use up the time limit.
+    auto reading = std::async(std::launch::async, [&] {
+      for_each_server(o, map, [&](std::size_t i, detail::node_connection& to) {
+        read_headroom(map.servers[i].name, to);
+      });
+    });
     std::vector<node_votes> tried = try_each_node(o, map, node_count(o));
     {
       const std::lock_guard lock(mutex_);
       results_.nodes = std::move(tried);
     }
-    for_each_server(o, map, [&](std::size_t i, detail::node_connection& to) {
-      read_headroom(map.servers[i].name, to);
-    });
+    reading.get();
   }
 
   [[nodiscard]] probe_results so_far() const {
