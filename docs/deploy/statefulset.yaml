@@ -9,6 +9,10 @@
 #
 #   REDLOCK_NODES='redis://redlock-0.redlock:6379,redis://redlock-1.redlock:6379,redis://redlock-2.redlock:6379'
 #
+# The memory holds the fence counters of about one new name a second, or of 180 if the clients add
+# ?fence_retention=1h to a URI (docs/servers.md#memory-for-fence-counters). To change the password,
+# follow docs/procedures.md#rotate-the-statefulsets-password.
+#
 # A new pod votes once its restart guard has ended, after about a minute. That is before it is ready:
 # readiness only paces restarts and drains.
 # Start a rollout only while all three pods are ready: the disruption budget does not limit it.
@@ -81,6 +85,8 @@ spec:
             --appendonly, "yes",
             --appendfsync, always,
             --no-appendfsync-on-rewrite, "no",
+            # Keep this below half of the pod's limit, since a rewrite of the AOF can double it.
+            --maxmemory, 100mb,
             --maxmemory-policy, noeviction,
             --save, "",
           ]

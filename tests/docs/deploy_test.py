@@ -18,6 +18,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 import yaml
+from manual import blocks_of
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 from live import wait_until
@@ -64,9 +65,9 @@ def compose_containers() -> list[Container]:
     return containers
 
 
-def pod_containers() -> list[Container]:
+def pod_containers(password: str = PASSWORD) -> list[Container]:
     environment = {
-        variable["name"]: PASSWORD if "valueFrom" in variable else variable["value"]
+        variable["name"]: password if "valueFrom" in variable else variable["value"]
         for variable in REDIS["env"]
     }
     command = [
@@ -285,6 +286,42 @@ class Kubernetes(EitherFile, unittest.TestCase):
         self.assertGreater(deployment.masters[0].uptime(), 10)
         findings = json.loads(deployment.expect(0, "doctor", "--json"))
         self.assertEqual({each["finding"] for each in findings} - {"latency"}, {"host"})
+
+    def test_a_rewrite_of_a_full_masters_aof_fits_into_the_pod(self) -> None:
+        master = Master(self, self.containers[0])
+        master.start()
+        wait_until(master.is_healthy, "the master is ready", PATIENCE)
+        limit = int(REDIS["resources"]["limits"]["memory"].removesuffix("Mi")) << 20
+        self.assertIn(int(master.call("config", "get", "maxmemory").split()[1]),
+                      range(1, limit // 2))
+
+    def test_the_password_is_rotated_without_a_failed_probe_or_login(self) -> None:
+        add, _ = blocks_of("procedures.md")["Rotate the StatefulSet's password"]
+        deployment = Deployment(self, self.text, self.containers)
+        secret = Path(deployment.options[-1])
+        kubectl = f"""cd {deployment.masters[0].directory}; kubectl() {{
+          case $1 in
+            exec) port=$(printenv "PORT_${{2#redlock-}}"); shift 3
+              $(echo "$*" | sed "s/-p {PORT}//; s/redis-cli/& -p $port/") ;;
+            create) cat "${{5#--from-file=password=}}" ;;
+            replace) cat >{secret} ;;
+          esac
+        }}\n"""
+        ports = {f"PORT_{n}": master.port for n, master in enumerate(deployment.masters)}
+        deployment.expect(0, "acquire", "--ttl", "1m", "job")
+        done = run(["sh", "-ec", kubectl + add * 2], deployment.masters[0].environment | ports)
+        self.assertEqual(done.returncode, 0, done)
+        for master, restarted in zip(deployment.masters, pod_containers(secret.read_text()),
+                                     strict=True):
+            self.assertTrue(master.is_healthy())
+            deployment.expect(0, "nodes", "--require", "all")
+            master.stop()
+            master.container = restarted
+            master.environment |= restarted.environment
+            master.start()
+            wait_until(master.is_healthy, "the pod is ready", PATIENCE)
+            self.assertFalse(master.is_healthy(REDISCLI_AUTH=PASSWORD))
+        deployment.expect(HELD_BY_OTHER, "acquire", "job")
 
     def test_a_young_master_is_alive_but_unready(self) -> None:
         master = Master(self, self.containers[0])

@@ -1,0 +1,180 @@
+#!/usr/bin/env python3
+"""upkeep_test.py BIN [TEST…]: runs the manual's later maintenance of the production set-up.
+
+BIN has redlock. A lease must survive each test.
+"""
+
+import shlex
+import ssl
+import sys
+import time
+import unittest
+from pathlib import Path
+
+from manual import blocks_of
+from production_site import STEPS, Site
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
+from live import wait_until
+
+if len(sys.argv) < 2:
+    sys.exit(__doc__)
+Site.programs = Path(sys.argv[1]).resolve()
+PAGE = blocks_of("procedures.md")
+(FUNCTIONS,) = PAGE["Maintain the production set-up"]
+ISSUE = STEPS[2][1]
+LOAD = FUNCTIONS + "".join(PAGE["Renew the certificates"])
+ADD, UPDATE, REVOKE = (FUNCTIONS + block for block in PAGE["Rotate a password"])
+DAY = 86_400
+
+
+class Upkeep(Site):
+    def setUp(self) -> None:
+        for file in "held", "finish":
+            (self.work / file).unlink(missing_ok=True)
+        self.holder = self.run_under_lock("--fence job", "held",
+                                          "until [ -e finish ]; do sleep 0.1; done")
+        wait_until((self.work / "held").exists, "the holder has its lock")
+
+    def tearDown(self) -> None:
+        def expiries() -> list[str]:
+            return [self.ask(m, "admin", "PEXPIRETIME", "redlock:job") for m in self.masters]
+
+        before = expiries()
+        wait_until(lambda: all(int(a) > int(b) for a, b in zip(expiries(), before, strict=True)),
+                   "the lease is renewed on all masters")
+        rival = "redlock run --node-timeout 2s job -- true 2>/dev/null || echo $?"
+        self.assertEqual(self.sh(self.as_user("locker", rival)), "75\n")
+        (self.work / "finish").touch()
+        self.assertEqual(self.holder.wait(100), 0)
+        for master in self.masters:
+            self.assertEqual((master.home / "restarts").read_text(), "chrony\nredis-server\n")
+
+    def files(self, *patterns: str) -> dict[Path, bytes]:
+        return {file: file.read_bytes() for pattern in patterns for file in self.root.glob(pattern)
+                if file.is_file()}
+
+    def logins(self, user: str, password: str) -> int:
+        """Counts the masters that accept this password. A restart must not change that."""
+        for master in self.masters:
+            self.assertEqual(self.ask(master, "admin", "ACL", "LIST"),
+                             (master.etc / "users.acl").read_text())
+        return [self.ask(m, None, "AUTH", user, password) for m in self.masters].count("OK\n")
+
+    def run_with_a_failure_and_twice(self, script: str) -> None:
+        (fault := self.masters[1].home / "unreachable").touch()
+        self.sh(script, succeeds=False)
+        fault.unlink()
+        self.sh(script * 2)
+
+    def renew(self) -> None:
+        self.sh(ISSUE)
+        self.run_with_a_failure_and_twice(LOAD)
+        for master in self.masters:
+            self.assertEqual(ssl.get_server_certificate(("127.0.0.1", master.port)),
+                             (self.work / master.name / "tls.crt").read_text())
+
+    def test_a_revoked_password_stays_refused_through_renewals_and_repeated_steps(self) -> None:
+        old = {user: self.password_of(user) for user in ("locker", "admin")}
+        client = self.root / "redlock.env"
+        client.write_text(own := client.read_text().replace("=1h", "=2h") + "OTHER=a:b@c\n")
+        for user, password in old.items():
+            self.run_with_a_failure_and_twice(f"user={user}\n{ADD}")
+            self.assertEqual([self.logins(user, p) for p in (password, self.password_of(user))],
+                             [3, 3])
+            if user == "locker":
+                self.sh(UPDATE)
+            self.run_with_a_failure_and_twice(f"user={user}\n{REVOKE}")
+        self.assertEqual(client.read_text(), own.replace(old["locker"], self.password_of("locker")))
+        self.renew()
+
+        kept = "redis-*/etc/**/*", "*.env", "locks/*.env", "locks/users.acl", "locks/ca.key"
+        before = self.files(*kept)
+        self.copy_files()
+        self.set_up_masters()
+        self.set_up_client()
+        for block in ADD, REVOKE:
+            self.sh(block, succeeds=False)
+            self.sh(f"user=misspelt\n{block}", succeeds=False)
+        self.assertEqual(self.files(*kept), before)
+        self.assertEqual(self.files("redis-*/tls.key"), {})
+        self.assertEqual(before[self.work / "users.acl"], before[self.masters[0].etc / "users.acl"])
+        for user, password in old.items():
+            self.assertEqual([self.logins(user, p) for p in (password, self.password_of(user))],
+                             [0, 3])
+
+    def test_certificates_are_renewed_after_they_have_expired(self) -> None:
+        for master in self.masters:
+            file = master.etc / "tls.crt"
+            file.write_text(self.sh(
+                f"openssl req -new -subj /CN=old -key {master.etc}/tls.key "
+                "-addext subjectAltName=DNS:localhost | openssl x509 -req -copy_extensions copy "
+                "-CA redlock-ca.crt -CAkey ca.key -days 0 2>/dev/null"))
+            self.ask(master, "admin", "CONFIG", "SET", "tls-cert-file", str(file))
+        check = self.as_user("locker", "redlock nodes --json 2>/dev/null || true")
+        wait_until(lambda: self.sh(check).count("expired") >= 3, "all certificates have expired")
+        self.renew()
+
+    def test_the_ca_is_replaced_under_a_running_client(self) -> None:
+        set_aside, trust_both, remove_old = PAGE["Replace the CA"]
+        old = (self.work / "redlock-ca.crt").read_text()
+        self.sh((set_aside + ISSUE) * 2)
+        installed = self.files("redis-*/etc/redis/*")
+        self.sh(LOAD, succeeds=False)  # No client trusts the new CA yet.
+        self.assertEqual(self.files("redis-*/etc/redis/*"), installed)
+        self.sh(trust_both * 2 + self.as_user("locker", "redlock nodes --require all --wait 1m"))
+        self.renew()
+        self.sh(remove_old * 2)
+        self.assertNotIn(old, (self.root / "trusted").read_text())
+        for master in self.masters:
+            self.ask(master, "admin", "CLIENT", "KILL", "USER", "locker")
+            wait_until(lambda m=master: "user=locker" in self.ask(m, "admin", "CLIENT", "LIST"),
+                       "the holder has reconnected")
+
+    def test_the_ca_certifies_only_the_masters_names(self) -> None:
+        for name in "DNS:localhost", "DNS:other.test", "IP:127.0.0.1", "IP:::1":
+            said = self.sh(
+                "openssl req -x509 -noenc -newkey ed25519 -keyout /dev/null -subj /CN=other -CA "
+                f"redlock-ca.crt -CAkey ca.key -addext subjectAltName={name} "
+                "-addext basicConstraints=CA:FALSE | openssl verify -x509_strict || true")
+            self.assertIn("OK" if name == "DNS:localhost" else "subtree violation", said)
+
+    def test_the_certificates_expire_a_month_apart(self) -> None:
+        ends = [self.sh(f"openssl x509 -noout -enddate -in {m.etc}/tls.crt") for m in self.masters]
+        left = [ssl.cert_time_to_seconds(end.strip().split("=")[1]) - time.time() for end in ends]
+        self.assertEqual([round(seconds / DAY) for seconds in left], [730, 760, 790])
+
+    def test_the_cron_job_finds_the_masters_and_runs_once(self) -> None:
+        job = STEPS[6][1].split(maxsplit=5)[5].replace("/usr/local/bin/report", "echo ran")
+        self.assertEqual([self.sh(job), self.sh(job)], ["ran\n", ""])
+        self.assertEqual((self.root / "redlock.env").stat().st_mode & 0o777, 0o640)
+
+    def test_masters_that_are_full_of_counters_are_recovered(self) -> None:
+        raise_limit, shorten = blocks_of("runbook.md")["Memory is nearly full"]
+        fill = """local now = redis.call('TIME')[1]
+            local function put(name, time)
+              redis.call('SET', 'redlock-fence:redlock:' .. name, time .. '000000', 'EX', 600000)
+            end
+            for i = 1, 100000 do put('order "' .. i, now - 1) end
+            put('ahead', now + 9000) put('long', now - 1)
+            redis.call('SET', 'redlock:long', 'holder', 'EX', 9000)"""
+        lock = self.as_user("locker", "redlock run --node-timeout 2s other -- true")
+        for master in self.masters:
+            self.assertIn(str(512 << 20), self.ask(master, "admin", "CONFIG", "GET", "maxmemory"))
+            self.ask(master, "admin", "EVAL", fill, "0")
+            self.ask(master, "admin", "CONFIG", "SET", "maxmemory", "8mb")
+        self.assertIn("OOM", self.sh(lock, succeeds=False))
+        long_lived = """local names = {}
+            for _, key in ipairs(redis.call('KEYS', 'redlock-fence:*')) do
+              if redis.call('TTL', key) > 3700 then names[#names + 1] = key:sub(23) end
+            end
+            return names"""
+        for master in self.masters:
+            uri = f"rediss://admin:{self.password_of('admin')}@localhost:{master.port}"
+            self.sh(f"SERVER={shlex.quote(uri)}\n{raise_limit}{shorten}")
+            self.assertCountEqual(self.ask(master, "admin", "EVAL", long_lived, "0").split(),
+                                  ["ahead", "long"])
+        self.sh(lock)
+
+
+unittest.main(argv=[sys.argv[0], "--verbose", *sys.argv[2:]])
