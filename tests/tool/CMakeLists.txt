@@ -54,8 +54,8 @@ if(REDLOCK_TLS)
     set_tests_properties(tool_${subject} PROPERTIES LABELS live TIMEOUT 600)
   endforeach()
 endif()
-# AFailover waits for whole guards, so only the stage `monitoring` runs it.
-set(probes EachTopology AMaster)
+# The stage `monitoring` adds the slow tests: Sentinel, Cluster and their failovers.
+set(probes EachTopology.test_independent_masters AMaster)
 if(REDLOCK_TLS)
   list(APPEND probes Tls)
 endif()
