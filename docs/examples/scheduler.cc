@@ -39,6 +39,12 @@ int main() {
                    }
                    signals.cancel();
                  });
-  io.run();
+  try {
+    io.run();
+  } catch (const std::exception& error) {
+    // An uncaught exception could end the process before the manager has released the lock.
+    std::cerr << "the task failed: " << error.what() << '\n';
+    return 1;  // a supervisor can restart the process as a standby
+  }
   return status;
 }

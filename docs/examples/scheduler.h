@@ -9,6 +9,7 @@
 #include <asio/experimental/awaitable_operators.hpp>
 #include <asio/steady_timer.hpp>
 #include <asio/use_awaitable.hpp>
+#include <exception>
 #include <functional>
 
 struct schedule {
@@ -17,16 +18,24 @@ struct schedule {
   std::function<void(const redlock::failure& why)> on_deposed;
 };
 
-inline asio::awaitable<void> repeat_task(const redlock::lease& term, const schedule& plan) {
+// Returns the task's exception as a value. Asio's || waits for a success, so after a throw it would
+// keep waiting for the end of a term that renews itself for ever.
+inline asio::awaitable<std::exception_ptr> repeat_task(const redlock::lease& term,
+                                                       const schedule& plan) {
   asio::steady_timer timer(co_await asio::this_coro::executor);
   for (;;) {
-    if (term.held()) plan.task(term.fence());  // check after every suspension
+    try {
+      if (term.held()) plan.task(term.fence());  // check after every suspension
+    } catch (...) {
+      co_return std::current_exception();
+    }
     timer.expires_after(plan.period);
     co_await timer.async_wait(asio::use_awaitable);
   }
 }
 
 // Leads whenever it can. It ends when the manager is closed or the campaign fails, and says why.
+// If the task throws, it gives up the term and rethrows.
 inline asio::awaitable<redlock::result<void>> run_scheduler(redlock::election& election,
                                                             schedule plan) {
   using asio::experimental::awaitable_operators::operator||;
@@ -35,6 +44,7 @@ inline asio::awaitable<redlock::result<void>> run_scheduler(redlock::election& e
     if (!term) co_return term.error();
     auto ended = co_await (redlock::async(term->stopped_async(), asio::use_awaitable) ||
                            repeat_task(*term, plan));
+    if (ended.index() == 1) std::rethrow_exception(std::get<1>(ended));
     plan.on_deposed(std::get<0>(ended).error());
   }  // the lease's destructor releases without blocking
 }
