@@ -25,7 +25,7 @@
 #   plots       draws the results
 #   monitoring  runs tests/monitoring/run
 #   manifests   runs tests/docs/validate_deploy
-#   postgresql  runs tests/docs/postgresql_test.py
+#   stores      runs tests/stores/run
 #   firewall    runs tests/docs/firewall_test.py
 #   fuzz        builds the fuzz targets
 #   coverage    measures line coverage
@@ -89,7 +89,7 @@ sets_of() {
       plots) echo gnuplot-nox python3-rich ;;
       monitoring) echo prometheus python3 gnuplot-nox ;;
       manifests) echo docker-compose etcd-server openssl python3 ;;
-      postgresql) sets_of server && echo postgresql python3-psycopg ;;
+      stores) sets_of server && echo postgresql libpq-dev mariadb-server-core iproute2 ;;
       test)
         sets_of server && echo openssl zsh python3 python3-yaml original-awk perl
         if has_valkey; then echo valkey-server; fi
@@ -103,6 +103,7 @@ sets_of() {
       lint)
         sets_of api-docs
         echo clang-format clang-tidy shellcheck git lua-check mypy python3 python3-venv
+        echo libpq-dev  # for clang-tidy on docs/examples/data
         ;;
       macos) sets_of testing && echo libasio-dev binutils python3 python3-venv ;;
       arm64) echo g++-aarch64-linux-gnu qemu-user-static ;;

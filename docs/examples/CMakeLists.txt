@@ -17,3 +17,10 @@ target_link_libraries(example_metrics PRIVATE redlock::prometheus PkgConfig::pro
 add_executable(example_testing testing.cc scheduler_test.cc)
 target_link_libraries(example_testing PRIVATE asio_coroutines)
 target_link_libraries(example_testing PRIVATE redlock::testing GTest::gtest_main redlock_test_flags)
+
+# Only the stage `stores` builds this one, and the other tests need no libpq.
+pkg_check_modules(libpq QUIET IMPORTED_TARGET libpq)
+if(libpq_FOUND)
+  add_executable(example_transfer EXCLUDE_FROM_ALL data/transfer.cc)
+  target_link_libraries(example_transfer PRIVATE redlock::redlock redlock_flags PkgConfig::libpq)
+endif()

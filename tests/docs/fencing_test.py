@@ -5,10 +5,11 @@ import os
 import sqlite3
 import subprocess
 import unittest
-from pathlib import Path
 from urllib.parse import urlsplit
 
-PAGE = (Path(__file__).parents[2] / "docs/fencing.md").read_text(encoding="utf-8")
+from manual import page
+
+PAGE = page("fencing.md")
 EARLIER, LATER = 2**53 - 2, 2**53 - 1
 
 # Each step is (recipe step, fence, whether the storage accepts it).
@@ -24,27 +25,40 @@ STEPS = [
 ]
 
 
-def recipe(language: str) -> str:
-    return PAGE.split(f"```{language}\n")[1].split("```")[0]
+def recipes(language: str) -> list[str]:
+    return [rest.split("```")[0] for rest in PAGE.split(f"```{language}\n")[1:]]
+
+
+def evaluate(script: str, key: str, *arguments: object) -> str:
+    port = urlsplit(os.environ["REDLOCK_NODES"].split(",")[0]).port
+    call = ["redis-cli", "-p", str(port), "EVAL", script, "1", key, *map(str, arguments)]
+    return subprocess.check_output(call, text=True).strip()
 
 
 class Recipes(unittest.TestCase):
     def test_sql_rejects_a_missing_or_stale_fence(self) -> None:
-        enter, write = (line for line in recipe("sql").splitlines() if line.startswith("UPDATE"))
+        write, enter = recipes("sql")[:2]
         db = sqlite3.connect(":memory:")
         self.addCleanup(db.close)
-        db.execute("CREATE TABLE account AS SELECT 7 AS id, 0 AS balance, 0 AS fence")
+        db.execute("CREATE TABLE account AS SELECT 7 AS id, 0 AS rating, 0 AS fence, 0 AS version")
         for step, fence, accepted in STEPS:
-            done = db.execute(enter if step == "enter" else write, {"fence": fence, "balance": 1})
+            values = {"id": 7, "fence": fence, "rating": 1}
+            done = db.execute(enter if step == "enter" else write, values)
             self.assertEqual(done.rowcount == 1, accepted, (step, fence))
 
     def test_lua_rejects_a_missing_or_stale_fence(self) -> None:
-        port = urlsplit(os.environ["REDLOCK_NODES"].split(",")[0]).port
-        call = ["redis-cli", "-p", str(port), "EVAL", recipe("lua"), "1", "account"]
         for step, fence, accepted in STEPS:
             value = ["value"] if step == "write" else []
-            reply = subprocess.check_output([*call, str(fence), *value], text=True)
-            self.assertEqual(reply == "1\n", accepted, (step, fence, reply))
+            reply = evaluate(recipes("lua")[0], "account", fence, *value)
+            self.assertEqual(reply == "1", accepted, (step, fence, reply))
+
+    def test_lua_with_a_version_needs_both_to_be_current(self) -> None:
+        overwrite, check = recipes("lua")
+        script = check + page("examples/data/write.lua")
+        evaluate(overwrite, "both", LATER, 100)
+        for version, fence, reply in ((1, 0, "ERR deposed"), (1, EARLIER, "ERR deposed"),
+                                      (0, LATER, ""), (1, LATER, "paid")):
+            self.assertEqual(evaluate(script, "both", "id", "paid", 90, version, fence), reply)
 
 
 if __name__ == "__main__":

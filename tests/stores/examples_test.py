@@ -1,0 +1,188 @@
+"""Runs the files of docs/examples/data through the schedules, and with real locks."""
+
+import contextlib
+import re
+import shutil
+import sys
+import tempfile
+import unittest
+from collections.abc import Callable
+from dataclasses import dataclass
+from functools import cache, partial
+from pathlib import Path
+from uuid import uuid4
+
+import clients
+import schedules
+from bank import Bank, Client, Damage, Order
+from clients import EXAMPLES, output_of
+from live import wait_until
+from manual import Server, page
+from sandboxes import run_sandbox
+from stores import Store, mariadb, postgresql, private_nodes, redis, seaweedfs
+
+Edit = tuple[str, str, str]  # a file, a text that it has once, and the replacement
+
+
+@dataclass(frozen=True)
+class Example:
+    store: Callable[[], Store]
+    make_client: Callable[[Path, Store], Client]
+    no_version: Edit
+    no_stable_id: Edit = ("withdraw.py", "write(operation_id,", "write(__import__('uuid').uuid4(),")
+    is_transfer: bool = False
+
+
+@cache
+def client_of(example: Example, edit: Edit | None = None) -> Client:
+    directory = EXAMPLES
+    if edit:
+        directory = Path(shutil.copytree(EXAMPLES, tempfile.mkdtemp(), dirs_exist_ok=True))
+        name, old, new = edit
+        before, after = (directory / name).read_text().split(old)
+        (directory / name).write_text(before + new + after)
+    return example.make_client(directory, example.store())
+
+
+def bank_of(example: Example, edit: Edit | None = None) -> Bank:
+    return Bank(example.store(), client_of(example, edit), example.is_transfer)
+
+
+LIBPQ = Example(
+    postgresql, clients.libpq, ("transfer.cc", "version = $3", "version >= $3"),
+    ("transfer.cc", "transfer(argv[1],",
+     'transfer(database().run("SELECT gen_random_uuid()").row[0],'), is_transfer=True)
+PSQL = Example(postgresql, clients.psql, ("write.sql", " AND version = :'version'", ""),
+               ("withdraw.sh", "operation=$1", "operation=$(cat /proc/sys/kernel/random/uuid)"))
+SQLALCHEMY = (partial(clients.python, clients.with_sqlalchemy),
+              ("with_sqlalchemy.py", ", version=account.version)", ")"))
+DJANGO = (partial(clients.python, clients.with_django),
+          ("with_django.py", ", version=account.version)", ")"))
+
+
+class TheSchedules(unittest.TestCase):
+    def check(self, example: Example) -> None:
+        example.store()  # skips the whole test if the store is missing
+        chosen = schedules.ONE_ROW | (schedules.TWO_ROWS if example.is_transfer else {})
+        for name, schedule in chosen.items():
+            with self.subTest(name), bank_of(example) as bank:
+                schedule(bank)
+        for edit, names in ((example.no_version, ["paused holder", "first write", "stale read"]),
+                            (example.no_stable_id, ["delivered twice", "refusal is final"])):
+            for name in names:
+                with (self.subTest(name, control=edit), bank_of(example, edit) as bank,
+                      self.assertRaisesRegex(Damage, "found")):
+                    chosen[name](bank)
+
+    def test_libpq(self) -> None:
+        self.check(LIBPQ)
+
+    def test_psql(self) -> None:
+        self.check(PSQL)
+
+    def test_sqlalchemy_on_postgresql(self) -> None:
+        self.check(Example(postgresql, *SQLALCHEMY))
+
+    def test_sqlalchemy_on_mariadb(self) -> None:
+        self.check(Example(mariadb, *SQLALCHEMY))
+
+    def test_django_on_postgresql(self) -> None:
+        self.check(Example(postgresql, *DJANGO))
+
+    def test_django_on_mariadb(self) -> None:
+        self.check(Example(mariadb, *DJANGO))
+
+    def test_redis(self) -> None:
+        self.check(Example(redis, partial(clients.python, clients.with_redis),
+                           ("write.lua", "(version or '0') ~= ARGV[4]", "false")))
+
+    def test_s3(self) -> None:
+        self.check(Example(seaweedfs, partial(clients.python, clients.with_s3),
+                           ("with_s3.py", ", **account.condition", "")))
+
+    def test_sqlalchemy_and_django_prevent_write_skew(self) -> None:
+        # Each writer reads both rows, and changes only one.
+        for store in postgresql(), mariadb():
+            for example in clients.with_sqlalchemy, clients.with_django:
+                with (self.subTest(example.__name__, store=store.url),
+                      example(EXAMPLES, store)(store.port) as accounts):
+                    store.clear()
+                    first, second = ([accounts.read(7), accounts.read(9)] for _ in range(2))
+                    first[1].balance = second[0].balance = -100
+                    self.assertEqual(accounts.write(uuid4(), "paid", *first), "paid")
+                    self.assertIsNone(accounts.write(uuid4(), "paid", *second))
+                    self.assertEqual((store.balance(7), store.balance(9)), (0, -100))
+
+
+class TheRealLock(unittest.TestCase):
+    def setUp(self) -> None:
+        self.nodes, directory = self.enterContext(run_sandbox("redlock", "-n", "3"))
+        self.masters = Server.all_in(directory)
+
+    def flush(self) -> None:
+        for master in self.masters:
+            master.order("FLUSHALL")
+
+    def check_second_holders(self, lists: list[str], fault: Callable[[], None]) -> None:
+        """Each client is stopped inside its critical section until all are inside."""
+        control = LIBPQ.no_version, self.assertRaisesRegex(Damage, "account 7")
+        for edit, verdict in (None, contextlib.nullcontext()), control:
+            with bank_of(LIBPQ, edit) as bank:
+                holders = [bank.stop_at(Order(10, nodes=nodes), bank.store.write, meanwhile=fault)
+                           for nodes in lists]
+                for trap, _ in holders:
+                    trap.resume()
+                with verdict:
+                    bank.expect_balance(100 - 10 * len(lists), *(paid for _, paid in holders))
+
+    def test_flushed_masters_give_second_holders_but_the_money_is_right(self) -> None:
+        self.check_second_holders([self.nodes] * 6, self.flush)
+
+    def test_disjoint_node_lists_give_second_holders_but_the_money_is_right(self) -> None:
+        others, _ = self.enterContext(run_sandbox("redlock", "-n", "3"))
+        self.check_second_holders([self.nodes, others], lambda: None)
+
+    def test_healthy_masters_make_the_second_client_wait(self) -> None:
+        with bank_of(LIBPQ) as bank:
+            trap, first = bank.stop_at_write(Order(1, nodes=self.nodes))
+            second = bank.start(Order(10, nodes=self.nodes))
+            status = ["sh", "-c", "redlock status account/7 || true"]
+            wait_until(lambda: "waiting: 1" in output_of(status, 0, self.nodes), "it waits")
+            bank.expect_balance(100)
+            trap.resume()
+            bank.expect_balance(89, first, second)
+
+    def test_the_pages_python_program_pays_once(self) -> None:
+        (program,) = re.findall("```python\n(.*?)```", page("data.md"), re.S)
+        store, once = postgresql(), uuid4()
+        store.clear()
+        store.deposit(7, 100)
+        command = ["env", f"PYTHONPATH={EXAMPLES}", sys.executable, "-c", program,
+                   store.url.format(store.port)]
+        told = [output_of([*command, id], store.port, self.nodes) for id in (once, once, uuid4())]
+        self.assertEqual((told, store.balance(7)), (["paid", "paid", "declined"], 40))
+
+
+class AProgram(unittest.TestCase):
+    def test_frozen_before_its_commit_it_loses_its_row_locks_and_pays_once(self) -> None:
+        for example in LIBPQ, PSQL:
+            with self.subTest(example.make_client.__name__), bank_of(example) as bank:
+                trap, frozen = bank.stop_at_commit(Order(1))
+                rival = bank.start(Order(10))
+                wait_until(rival.done, "the idle transaction has timed out")
+                trap.resume()
+                bank.expect_balance(89, frozen, rival)
+
+    def test_it_rejects_bad_input_and_changes_nothing(self) -> None:
+        for example in LIBPQ, PSQL, Example(postgresql, *SQLALCHEMY):
+            for wrong, message in (
+                ({"amount": -1}, "positive"), ({"amount": "1+1"}, "integer"),
+                ({"operation": "it's"}, "(?i)uuid"), ({"source": 8}, "no such account|No row"),
+                ({"source": "7 OR true"}, "integer|bigint"),
+                *([({"target": 7}, "must differ")] if example.is_transfer else []),
+            ):
+                with self.subTest(example.no_version[0], **wrong), bank_of(example) as bank:
+                    order = Order(**{"amount": 1, "nodes": private_nodes(), **wrong})
+                    with self.assertRaisesRegex(Exception, message):
+                        client_of(example)(bank.store.port, order)
+                    bank.expect_balance(100)

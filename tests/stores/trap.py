@@ -1,0 +1,90 @@
+"""A TCP proxy that catches one request, and lets the test decide what happens to it."""
+
+import contextlib
+import re
+import select
+import socket
+import threading
+
+from manual import PATIENCE
+from stores import HOST
+
+
+def _whole_request(client: socket.socket, data: bytes) -> bytes:
+    """Only HTTP clients send a short request in several parts."""
+    if length := re.search(rb"(?is)\nContent-Length: (\d+).*?\r\n\r\n", data):
+        while len(data) < length.end() + int(length[1]) and (more := client.recv(65536)):
+            data += more
+    return data
+
+
+def _hang_up(end: socket.socket) -> None:
+    with contextlib.suppress(OSError):
+        end.shutdown(socket.SHUT_RDWR)
+
+
+class Trap:
+    """Looks for the patterns in turn, and catches the request that has the last one.
+
+    All other traffic passes. Except for close(), the methods require `has_caught`.
+    """
+
+    def __init__(self, target: int, *patterns: bytes) -> None:
+        self._target, self._patterns = target, list(patterns)
+        self._listener = socket.create_server((HOST, 0))
+        self._resumed = threading.Event()
+        self.port = self._listener.getsockname()[1]
+        self.has_caught = False
+        threading.Thread(target=self._accept, daemon=True).start()
+
+    def resume(self) -> None:
+        self._resumed.set()
+
+    def disconnect_client(self) -> None:
+        _hang_up(self._client)
+
+    def drop(self) -> None:
+        """Closes the server's connection without the request."""
+        _hang_up(self._server)
+
+    def deliver(self) -> None:
+        """Lets the server execute the request, and discards the reply."""
+        self._server.settimeout(PATIENCE)
+        self._server.sendall(self._request)
+        self._server.recv(65536)
+        self.drop()
+
+    def close(self) -> None:
+        _hang_up(self._listener)
+        if self.has_caught:
+            self.drop()
+        self.resume()
+
+    def _accept(self) -> None:
+        with self._listener, contextlib.suppress(OSError):
+            while True:
+                client, _ = self._listener.accept()
+                threading.Thread(target=self._forward, args=[client], daemon=True).start()
+
+    def _is_wanted(self, request: bytes) -> bool:
+        while self._patterns and re.search(self._patterns[0], request):
+            del self._patterns[0]
+            if not self._patterns:
+                return True
+        return False
+
+    def _forward(self, client: socket.socket) -> None:
+        server = socket.create_connection((HOST, self._target))
+        with client, server, contextlib.suppress(OSError):
+            for end in client, server:
+                end.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+            while True:
+                sender = select.select([client, server], [], [])[0][0]
+                if not (data := sender.recv(65536)):
+                    return
+                if sender is client and self._is_wanted(data):
+                    data = _whole_request(client, data)
+                    self._client, self._server, self._request = client, server, data
+                    self.has_caught = True
+                    self._resumed.wait()
+                (server if sender is client else client).sendall(data)
