@@ -13,7 +13,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-asio::awaitable<bool> pay(redlock::lock_manager& locks, int row) {
+asio::awaitable<bool> render(redlock::lock_manager& locks, int row) {
   auto lease = co_await redlock::async(locks.acquire_async("invoice/42", {.wait = 30s}),
                                        asio::use_awaitable);
   if (!lease) {
@@ -24,7 +24,7 @@ asio::awaitable<bool> pay(redlock::lock_manager& locks, int row) {
   asio::steady_timer lookup(co_await asio::this_coro::executor, 20ms);  // stands for real I/O
   co_await lookup.async_wait(asio::use_awaitable);
   if (!lease->held()) co_return false;  // check after every suspension
-  std::printf("paid row %d\n", row);
+  std::printf("rendered row %d\n", row);
   co_return true;  // the destructor releases without blocking
 }
 
@@ -33,13 +33,13 @@ asio::awaitable<bool> pay(redlock::lock_manager& locks, int row) {
 int main() {
   redlock::lock_manager locks(redlock::options::from_environment());
   asio::io_context io;
-  int paid = 0;
+  int rendered = 0;
   for (int row = 0; row < 3; ++row) {
-    asio::co_spawn(io, pay(locks, row), [&](const std::exception_ptr& error, bool ok) {
+    asio::co_spawn(io, render(locks, row), [&](const std::exception_ptr& error, bool ok) {
       if (error) std::rethrow_exception(error);
-      if (ok) ++paid;
+      if (ok) ++rendered;
     });
   }
   io.run();
-  return paid == 3 ? 0 : 1;
+  return rendered == 3 ? 0 : 1;
 }

@@ -18,6 +18,14 @@ if(TARGET redlock_tool)
   docs_test(options ${here}/options_test.sh $<TARGET_FILE:redlock_tool>)
   docs_test(fencing ${here}/run.sh $<TARGET_FILE:redlock_tool> ${here}/fencing_test.py)
   docs_test(cli ${here}/run.sh $<TARGET_FILE:redlock_tool> ${here}/cli_test.py)
+  set(pages fencing.md locks.md threads.md)
+  list(TRANSFORM pages PREPEND ${PROJECT_SOURCE_DIR}/docs/)
+  add_custom_command(OUTPUT recipes.cc DEPENDS recipes.awk ${pages} VERBATIM
+    COMMAND awk -v out=recipes.cc -f ${here}/recipes.awk ${pages})
+  add_executable(manual_recipes ${CMAKE_CURRENT_BINARY_DIR}/recipes.cc)
+  target_link_libraries(manual_recipes PRIVATE redlock::redlock redlock_test_flags asio_coroutines)
+  docs_test(recipes $<TARGET_FILE:redlock_tool> sandbox -n 3 --
+    ${here}/recipes_test.py $<TARGET_FILE:manual_recipes>)
   docs_test(c_program ${here}/c_program_test.sh $<TARGET_FILE:redlock_tool> $<TARGET_FILE:redlock_c>
     ${REDLOCK_SANITIZE})
   docs_test(acl ${here}/acl_test.sh $<TARGET_FILE:redlock_tool> $<TARGET_FILE:example_renewal>)

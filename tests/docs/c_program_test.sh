@@ -13,9 +13,9 @@ cc -std=c99 -Wall -Wextra -Wpedantic -Werror -I "$root/include" app.c "$library"
   -Wl,-rpath,"$(dirname "$library")" ${sanitizers:+"-fsanitize=$sanitizers"}
 
 "$redlock" sandbox -n 3 -- ./a.out >free
-grep -x paying free
+grep -x rendering free
 
 status=0
 "$redlock" sandbox -n 3 -- redlock run --wait 1m invoice/42 -- ./a.out >held 2>&1 || status=$?
 grep 'held by' held
-[ $status = 1 ] && ! grep paying held
+[ $status = 1 ] && ! grep rendering held

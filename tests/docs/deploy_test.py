@@ -260,7 +260,7 @@ class Kubernetes(EitherFile, unittest.TestCase):
 
     def test_the_service_recipe_reaches_these_masters_with_their_secret(self) -> None:
         page = (DEPLOY.parent / "cli.md").read_text(encoding="utf-8")
-        recipe = yaml.safe_load(re.search("```yaml(.*?)```", page, re.S)[1])
+        recipe = yaml.safe_load(re.search("```yaml\n(api.*?)```", page, re.S)[1])
         pod = recipe["spec"]["template"]["spec"]
         (container,), (volume,) = pod["containers"], pod["volumes"]
         (mount,), (nodes,) = container["volumeMounts"], container["env"]

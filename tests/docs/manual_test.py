@@ -120,9 +120,9 @@ class TheManual(unittest.TestCase):
 
     def test_every_block_has_a_test_here_or_in_procedures_test(self) -> None:
         # Two blocks of sentinel-cluster.md have none: a URI, and a demonstration in a sandbox.
-        # firewall_test.py has two of the runbook.
+        # firewall_test.py has two of the runbook, and recipes_test.py one of procedures.md.
         pages = (ACCESS, RUNBOOK, PROCEDURES, REPLICATED, CLI)
-        self.assertEqual([sum(map(len, blocks.values())) for blocks in pages], [4, 6, 7, 4, 3])
+        self.assertEqual([sum(map(len, blocks.values())) for blocks in pages], [4, 6, 8, 4, 3])
 
     def test_a_stuck_lock_is_found_and_released(self) -> None:
         self.hold("nightly/report", "--fence")
@@ -278,7 +278,7 @@ class TheManual(unittest.TestCase):
         self.assertEqual(self.as_cron(cron, limited), "report\n")
         self.assertEqual(self.as_cron(cron, limited), "")
         unit = re.search(r"^ExecStart=((?:.*\\\n)*.*)", page("cli.md"), re.M)[1]
-        manifest = yaml.safe_load(re.search("```yaml(.*?)```", page("cli.md"), re.S)[1])
+        manifest = yaml.safe_load(re.search("```yaml\n(api.*?)```", page("cli.md"), re.S)[1])
         (container,) = manifest["spec"]["template"]["spec"]["containers"]
         for command in (words_of(unit), container["command"]):
             service = self.start([local(word) for word in command], limited)

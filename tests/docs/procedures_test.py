@@ -30,7 +30,7 @@ if len(sys.argv) < 3 or sys.argv[2] not in SANDBOXES:
     sys.exit(__doc__)
 BIN, TOPOLOGY = Path(sys.argv[1]).resolve(), sys.argv[2]
 PROCEDURES = blocks_of("procedures.md") | blocks_of("sentinel-cluster.md")
-(ROLLING_RESTART,) = PROCEDURES["Restart or fail over the masters"]
+ROLLING_RESTART, _ = PROCEDURES["Restart or fail over the masters"]
 (GATE,) = PROCEDURES["Restart or fail over a master"]
 GUARD = 12  # seconds
 HOUR = 3600

@@ -35,6 +35,7 @@ PASSWORDS, CERTIFICATES = PAGE["2. Create passwords and certificates"]
 (INSTALL,) = PAGE["4. Start the masters"]
 _, CHECK = PAGE["5. Check the masters"]
 (ROLLING_RESTART,) = PAGE["8. Rehearse a rolling restart"]
+RESTART_SCRIPT, _ = blocks_of("procedures.md")["Restart or fail over the masters"]
 
 # For each lock type: the arguments of `redlock run` for its holders, and for a rival of theirs.
 LOCK_TYPES = {
@@ -189,6 +190,7 @@ class TheMasters(unittest.TestCase):
             self.assertEqual([file.name for file in self.work.glob("*.rival")], [])
             self.assertEqual([name for name, one in holders.items() if one.poll() is not None], [])
 
+        (self.work / "restart-masters.sh").write_text(RESTART_SCRIPT)
         procedure = self.spawn(f"{ROLLING_RESTART.rstrip()} >/dev/null")
         for master in self.masters:
             request = self.work / f"{master.name}.restart"

@@ -1,8 +1,8 @@
 #!/bin/sh
 # snippets_test.sh: every ```cpp block in the documentation compiles. One that begins with #include
 # is a file of its own; any other is the inside of a function that is given `locks`, a
-# redlock::lock_manager, and may call `work`, a function that takes a std::stop_token. Those are all
-# in one file.
+# redlock::lock_manager, and may call `work`, a function that takes a std::stop_token, and the
+# `new_owner_name` of docs/fencing.md. Those are all in one file.
 set -eu
 cd "$(dirname "$0")/../.."
 
@@ -15,6 +15,7 @@ cat >"$work/functions.cc" <<'END'
 #include <thread>
 using namespace std::chrono_literals;
 void work(std::stop_token stop);
+std::string new_owner_name();
 END
 awk -v work="$work" '
   /^```cpp$/ { inside = 1; first = 1; ++count; next }

@@ -1,9 +1,11 @@
 """The examples of docs/python.md."""
 
 import contextlib
+import functools
 import re
 import subprocess
 import sys
+import types
 
 import pytest
 import redlock_native
@@ -21,7 +23,7 @@ def example(containing):
 def test_its_program_runs_and_campaigns_again_after_a_loss(tmp_path, servers):
     (tmp_path / "app.py").write_text("\n".join(EXAMPLES))
     with running([sys.executable, "-u", "app.py"], cwd=tmp_path) as app:
-        assert re.fullmatch(r"paying with fence \d{16}\n", app.stdout.readline())
+        assert re.fullmatch(r"rendering with fence \d{16}\n", app.stdout.readline())
         first = app.stdout.readline()
         assert re.fullmatch(r"leading in term \d{16}\n", first)
         servers.flush("scheduler")
@@ -31,7 +33,7 @@ def test_its_program_runs_and_campaigns_again_after_a_loss(tmp_path, servers):
 
 
 def test_its_first_program_is_complete(name):
-    assert run(EXAMPLES[0], name).stdout.startswith("paying with fence")
+    assert run(EXAMPLES[0], name).stdout.startswith("rendering with fence")
 
 
 def test_its_lock_types_admit_and_refuse_what_it_says(locks, rival):
@@ -47,6 +49,16 @@ def test_its_lock_types_admit_and_refuse_what_it_says(locks, rival):
     code = example("shared=True").replace("pass  #", "probe()  #")
     exec(code, {"locks": locks, "probe": lambda: seen.append(next(probes)())})
     assert seen == [(True, False)] * 3
+
+
+def test_its_re_entry_keeps_out_a_second_delivery_of_the_job(locks, rival):
+    def deliver_again():
+        impatient = types.SimpleNamespace(lock=functools.partial(rival.lock, wait=0))
+        exec(code, {"locks": impatient, "probe": lambda: None})
+
+    code = example("owner=").replace("pass  #", "probe()  #")
+    with pytest.raises(redlock_native.HeldByOther):
+        exec(code, {"locks": locks, "probe": deliver_again})
 
 
 def test_its_manager_with_tls_logs_in_and_reports_a_wrong_password(tmp_path):
