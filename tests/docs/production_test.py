@@ -22,6 +22,7 @@ if len(sys.argv) < 2:
     sys.exit(__doc__)
 Site.programs = Path(sys.argv[1]).resolve()
 (ROLLING_RESTART,) = STEPS[8]
+RESTART_SCRIPT, _ = blocks_of("procedures.md")["Restart or fail over the masters"]
 
 # For each lock type: the arguments of `redlock run` for its holders, and for a rival of theirs.
 LOCK_TYPES = {
@@ -99,6 +100,7 @@ class TheMasters(Site):
             self.assertEqual([file.name for file in self.work.glob("*.rival")], [])
             self.assertEqual([name for name, one in holders.items() if one.poll() is not None], [])
 
+        (self.work / "restart-masters.sh").write_text(RESTART_SCRIPT)
         procedure = self.spawn(f"{ROLLING_RESTART.rstrip()} >/dev/null")
         for master in self.masters:
             request = master.home / "request"
