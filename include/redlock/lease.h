@@ -132,8 +132,8 @@ class [[nodiscard]] REDLOCK_API lease {
   /// Returns the fencing token, or 0 without lock_options::fenced.
   ///
   /// It is below 2^53, and never changes, even after the lease has ended. Send it with every write,
-  /// and let the storage refuse numbers below the highest it has seen. A holder that was paused
-  /// past its TTL then does no harm (docs/fencing.md).
+  /// and let the storage refuse numbers below the highest it has seen. That keeps a former holder
+  /// out (docs/fencing.md). A write that depends on a read also needs a version (docs/data.md).
   ///
   /// An exclusive lease has a higher fence than every earlier lease of its resources, if it has no
   /// lock_options::owner, or if no other acquire of the resource used that name before its grant.

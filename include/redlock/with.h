@@ -1,12 +1,12 @@
 /// @file
 /// The contract of redlock::lock_manager::with(), which runs a function under a lock.
 ///
-///     auto paid = locks.with(
+///     auto rendered = locks.with(
 ///         "invoice/42", {.wait = 2s},
 ///         [&](const redlock::lease& lease, std::stop_token stop) -> redlock::result<void> {
 ///           for (int row = 0; row < rows; ++row) {
 ///             if (stop.stop_requested() || !lease.held()) return redlock::errc::cancelled;
-///             pay(row);
+///             render(row);
 ///           }
 ///           return {};
 ///         });

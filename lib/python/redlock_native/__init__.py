@@ -2,7 +2,7 @@
 
     locks = redlock_native.LockManager()  # REDLOCK_NODES, or a list of URIs
     with locks.lock("invoice/42", ttl=10, wait=2, fenced=True) as lease:
-        pay(lease.fence)
+        store_pdf(lease.fence)
 
 Times are seconds or timedeltas. Each blocking method has an `_async` twin for asyncio.
 """
