@@ -121,8 +121,10 @@ class TheManual(unittest.TestCase):
     def test_every_block_has_a_test_here_or_in_procedures_test(self) -> None:
         # Two blocks of sentinel-cluster.md have none: a URI, and a demonstration in a sandbox.
         # firewall_test.py has two of the runbook, and recipes_test.py one of procedures.md.
+        # upkeep_test.py and deploy_test.py have those of the shipped set-ups, except the two
+        # that only call apt and kubectl rollout.
         pages = (ACCESS, RUNBOOK, PROCEDURES, REPLICATED, CLI)
-        self.assertEqual([sum(map(len, blocks.values())) for blocks in pages], [4, 6, 8, 4, 3])
+        self.assertEqual([sum(map(len, blocks.values())) for blocks in pages], [4, 8, 20, 4, 3])
 
     def test_a_stuck_lock_is_found_and_released(self) -> None:
         self.hold("nightly/report", "--fence")

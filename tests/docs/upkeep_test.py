@@ -61,15 +61,15 @@ class Upkeep(Site):
                              (master.etc / "users.acl").read_text())
         return [self.ask(m, None, "AUTH", user, password) for m in self.masters].count("OK\n")
 
-    def run_with_a_failure_and_twice(self, script: str) -> None:
+    def fail_halfway(self, script: str) -> None:
         (fault := self.masters[1].home / "unreachable").touch()
         self.sh(script, succeeds=False)
         fault.unlink()
-        self.sh(script * 2)
 
     def renew(self) -> None:
         self.sh(ISSUE)
-        self.run_with_a_failure_and_twice(LOAD)
+        self.fail_halfway(LOAD)
+        self.sh(LOAD * 2)
         for master in self.masters:
             self.assertEqual(ssl.get_server_certificate(("127.0.0.1", master.port)),
                              (self.work / master.name / "tls.crt").read_text())
@@ -79,12 +79,17 @@ class Upkeep(Site):
         client = self.root / "redlock.env"
         client.write_text(own := client.read_text().replace("=1h", "=2h") + "OTHER=a:b@c\n")
         for user, password in old.items():
-            self.run_with_a_failure_and_twice(f"user={user}\n{ADD}")
+            add, revoke = (f"user={user}\n{block}" for block in (ADD, REVOKE))
+            self.fail_halfway(add)
+            self.assertIn("Step 1 has not finished", self.sh(revoke, succeeds=False))
+            self.sh(add * 2)
             self.assertEqual([self.logins(user, p) for p in (password, self.password_of(user))],
                              [3, 3])
             if user == "locker":
                 self.sh(UPDATE)
-            self.run_with_a_failure_and_twice(f"user={user}\n{REVOKE}")
+            self.fail_halfway(revoke)
+            self.sh(revoke)
+            self.sh(revoke, succeeds=False)
         self.assertEqual(client.read_text(), own.replace(old["locker"], self.password_of("locker")))
         self.renew()
 
@@ -116,20 +121,31 @@ class Upkeep(Site):
         self.renew()
 
     def test_the_ca_is_replaced_under_a_running_client(self) -> None:
-        set_aside, trust_both, remove_old = PAGE["Replace the CA"]
+        set_aside, trust_both, check, remove_old = PAGE["Replace the CA"]
         old = (self.work / "redlock-ca.crt").read_text()
         self.sh((set_aside + ISSUE) * 2)
         installed = self.files("redis-*/etc/redis/*")
         self.sh(LOAD, succeeds=False)  # No client trusts the new CA yet.
         self.assertEqual(self.files("redis-*/etc/redis/*"), installed)
         self.sh(trust_both * 2 + self.as_user("locker", "redlock nodes --require all --wait 1m"))
+        self.fail_halfway(LOAD)
+        self.sh(check, succeeds=False)
         self.renew()
-        self.sh(remove_old * 2)
+        self.sh(check + remove_old * 2)
         self.assertNotIn(old, (self.root / "trusted").read_text())
         for master in self.masters:
             self.ask(master, "admin", "CLIENT", "KILL", "USER", "locker")
             wait_until(lambda m=master: "user=locker" in self.ask(m, "admin", "CLIENT", "LIST"),
                        "the holder has reconnected")
+
+    def test_a_missing_secret_is_not_replaced_by_one_that_nobody_knows(self) -> None:
+        for file, content in self.files("locks/ca.key", "locks/watcher.env").items():
+            file.unlink()
+            self.addCleanup(file.write_bytes, content)
+        kept = "redis-*/etc/redis/*", "locks/*"
+        before = self.files(*kept)
+        self.sh("".join(STEPS[2]) + LOAD, succeeds=False)
+        self.assertEqual(self.files(*kept), before)
 
     def test_the_ca_certifies_only_the_masters_names(self) -> None:
         for name in "DNS:localhost", "DNS:other.test", "IP:127.0.0.1", "IP:::1":
