@@ -30,7 +30,7 @@ def front(serve: Callable[[socket.socket], object]) -> Iterator[int]:
 
 def relay(client: socket.socket, port: int, header: bytes = b"", cut_at: bytes = b"",
           edit: Callable[[bytes], bytes] = bytes) -> None:
-    """Joins `client` to the server at `port`, which gets `header` first. Data passes through `edit`.
+    """Joins `client` to the server at `port`, which gets `header` first. `edit` changes data.
 
     Returns when either side closes, or instead of passing on data that contains `cut_at`.
     """
