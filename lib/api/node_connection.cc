@@ -2,19 +2,69 @@
 
 #include "redlock/detail/node_connection.h"
 
+#include <algorithm>
 #include <optional>
 #include <stdexcept>
 #include <utility>
 
 #include "api/config/settings.h"
+#include "api/runtime/timed_wait.h"
 #include "platform/uv/blocking_stream.h"
+#include "platform/uv/process_gate.h"
 #include "platform/uv/resolver.h"
+#include "platform/uv/thread.h"
 #include "protocol/errors.h"
 #include "protocol/handshake.h"
 #include "protocol/reader.h"
 #include "protocol/wire.h"
 
 namespace redlock::detail {
+namespace {
+
+// A password or TLS file may never finish reading, so the lookup runs on a thread that can be left
+// behind. A name server needs no limit, since the resolver has its own.
+platform::route look_up_within(nanoseconds limit, const platform::route_request& request) {
+  if (!request.credentials && !request.to.tls) return platform::uv::look_up(request);
+  struct outcome {
+    std::mutex mutex;
+    std::condition_variable_any changed;
+    std::optional<platform::route> found;
+  };
+  const auto shared = std::make_shared<outcome>();
+  std::thread reader = platform::uv::quiet_thread([shared, request] {
+    platform::route found = platform::uv::look_up(request);
+    const std::lock_guard lock(shared->mutex);
+    shared->found = std::move(found);
+    shared->changed.notify_one();
+  });
+  std::unique_lock lock(shared->mutex);
+  timed_wait(shared->changed, lock, {}, limit, [&] { return shared->found.has_value(); });
+  const platform::lookup_step step = *request.progress;
+  if (!shared->found && step != platform::lookup_step::name) {
+    reader.detach();
+    platform::uv::guard_sections_at_exit();
+    const auto [trouble, text] = why_slow(step);
+    throw connect_failure(trouble, text);
+  }
+  lock.unlock();
+  reader.join();
+  return *std::move(shared->found);
+}
+
+platform::route find_route(platform::route_request request, nanoseconds connect_timeout) {
+  using platform::lookup_step;
+  request.progress =
+      std::make_shared<std::atomic<lookup_step>>(request.credentials ? lookup_step::credentials
+                                                 : request.to.tls    ? lookup_step::certificates
+                                                                     : lookup_step::name);
+  // Unlike a manager, this cannot use a late result, and a busy machine parses its CAs slowly.
+  constexpr nanoseconds least = std::chrono::seconds{5};
+  platform::route found = look_up_within(std::max(connect_timeout, least), request);
+  if (!found.error.empty()) throw connect_failure(trouble_in(*request.progress), found.error);
+  return found;
+}
+
+}  // namespace
 
 node_trouble cause_of(const std::runtime_error& error) noexcept {
   const auto* const refused = dynamic_cast<const connect_failure*>(&error);
@@ -30,12 +80,14 @@ std::string plain_error(std::string_view error) {
 
 struct node_connection::parts {
   parts(const client::settings& all, platform::route_request to)
-      : request(std::move(to)), stream(all.connect_timeout) {
+      : request(std::move(to)), connect_timeout(all.connect_timeout), stream(connect_timeout) {
     protocol::check_hiredis();
   }
 
   void connect() {
-    const credentials who = stream.connect(request);
+    const platform::route found = find_route(request, connect_timeout);
+    const credentials& who = found.login.who;
+    stream.connect(found);
     reader.emplace();
     std::string out;
     protocol::append_auth(out, who);
@@ -62,6 +114,7 @@ struct node_connection::parts {
   }
 
   const platform::route_request request;
+  const nanoseconds connect_timeout;
   platform::uv::blocking_stream stream;
   std::optional<protocol::copying_reader> reader;  // none while it is not connected
 };

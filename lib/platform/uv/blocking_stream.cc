@@ -9,12 +9,8 @@
 #include <array>
 #include <cerrno>
 #include <cstring>
-#include <future>
 #include <stdexcept>
 
-#include "platform/uv/process_gate.h"
-#include "platform/uv/resolver.h"
-#include "platform/uv/thread.h"
 #include "redlock/detail/node_connection.h"
 
 namespace redlock::platform::uv {
@@ -22,41 +18,10 @@ namespace redlock::platform::uv {
 using detail::connect_failure;
 using detail::node_trouble;
 
-namespace {
-
-// A file may never finish reading, so the lookup runs on a thread that can be left behind. A name
-// server needs no limit, since the resolver has its own.
-route look_up_within(nanoseconds limit, const route_request& request) {
-  if (!request.credentials && !request.to.tls) return look_up(request);
-  std::packaged_task<route()> lookup([request] { return look_up(request); });
-  std::future<route> found = lookup.get_future();
-  std::thread reader = quiet_thread(std::move(lookup));
-  const bool is_late = found.wait_for(limit) == std::future_status::timeout;
-  if (const lookup_step step = *request.progress; is_late && step != lookup_step::name) {
-    reader.detach();
-    guard_sections_at_exit();
-    const auto [trouble, text] = why_slow(step);
-    throw connect_failure(trouble, text);
-  }
-  reader.join();
-  return found.get();
-}
-
-}  // namespace
-
-credentials blocking_stream::connect(route_request request) {
-  // Unlike a manager, this cannot use a late result, and a busy machine parses its CAs slowly.
-  constexpr nanoseconds least_for_files = std::chrono::seconds{5};
+void blocking_stream::connect(const route& found) {
   untried_.clear();
-  request.progress =
-      std::make_shared<std::atomic<lookup_step>>(request.credentials ? lookup_step::credentials
-                                                 : request.to.tls    ? lookup_step::certificates
-                                                                     : lookup_step::name);
-  const route found = look_up_within(std::max(silence_max_, least_for_files), request);
-  if (!found.error.empty()) throw connect_failure(trouble_in(*request.progress), found.error);
   untried_ = name_untried(found.hosts, connect_to_one_of(found.addresses));
   if (const auto* const secured = std::any_cast<security>(&found.tls)) shake_hands(*secured);
-  return found.login.who;
 }
 
 std::string blocking_stream::transfer(std::string_view& out) {

@@ -20,9 +20,8 @@ class blocking_stream {
   explicit blocking_stream(nanoseconds silence_max) noexcept : silence_max_(silence_max) {}
   void set_deadline(time_point end) noexcept { end_ = end; }
 
-  // Replaces any earlier connection. Returns the credentials to use on it. Reading them and the TLS
-  // files may take `silence_max`, or 5 s if that is more.
-  [[nodiscard]] credentials connect(route_request request);
+  // Replaces any earlier connection.
+  void connect(const route& found);
 
   // Sends from the front of `out` until bytes arrive, and returns those.
   [[nodiscard]] std::string transfer(std::string_view& out);
