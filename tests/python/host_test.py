@@ -14,10 +14,13 @@ class TestTheThread:
         done = run("""
             import logging
             logging.basicConfig(level=logging.INFO)
+            logged = threading.Event()
+            logging.root.handlers[0].flush = logged.set
             lock = r.LockManager().lock(NAME)
             assert threading.active_count() == 1
             with lock:
                 assert threading.active_count() == 2
+            assert logged.wait(60)  # An exit does not wait for the library's events.
             """, name)
         assert "is up" in done.stderr
 
