@@ -249,6 +249,8 @@ def tidy_batch(batch: Batch, checks: str, covered: set[Path]) -> set[Line]:
 
 def check_cpp(new: set[Path], analyze: bool, only: list[Path]) -> bool:
     covered = new | {file for file in all_files() if file.parts[0] in PRODUCT}
+    # lint_peers checks these, since they need another library's headers.
+    covered = {file for file in covered if not file.is_relative_to("bench/peers")}
     if not analyze:  # only long stages build these, and they are too slow for every run
         for directory in ("tests/matrix", "tests/consumer/embedding"):
             covered = {file for file in covered if not file.is_relative_to(directory)}

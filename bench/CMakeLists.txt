@@ -53,6 +53,7 @@ redlock_bench(bench_locks
   new_client.cc
   overload.cc
   peer_client.cc
+  peer_pairs.cc
   redlock_client.cc)
 # The shared headers take most of the compile time.
 set_target_properties(bench_locks PROPERTIES UNITY_BUILD_BATCH_SIZE 0)
@@ -98,3 +99,7 @@ add_test(NAME bench_locks COMMAND bench_locks --rounds=1
 add_test(NAME bench_contention COMMAND bench_contention --smoke)
 set_tests_properties(bench_locks bench_contention PROPERTIES
   LABELS slow TIMEOUT 300 PROCESSORS 2 FAIL_REGULAR_EXPRESSION "ERROR OCCURRED")
+
+add_test(NAME bench_peer_pairs
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/peer_pairs_test.sh $<TARGET_FILE:bench_locks>)
+set_tests_properties(bench_peer_pairs PROPERTIES LABELS slow TIMEOUT 300 PROCESSORS 2)

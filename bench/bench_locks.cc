@@ -9,7 +9,7 @@
 //   caller's loop.
 // - cluster: The caller's loop on three `standalone` masters, and on clusters of `three_shards` and
 //   `six_shards`. Each lock in flight takes 64 names in turn.
-// - held: Renewals only.
+// - held: Renewals only, of plain locks or of readers.
 // - fsync: `floor` and `loop` on masters with `appendfsync always`.
 // - arrivals: The library's three forms at fixed arrival rates.
 // - overload: Grants, failures and attempts with up to 100,000 in flight.
@@ -46,6 +46,7 @@
 #include "bench/new_client.h"
 #include "bench/overload.h"
 #include "bench/peer_client.h"
+#include "bench/peer_pairs.h"
 #include "bench/redlock_client.h"
 
 namespace redlock::bench {
@@ -63,36 +64,6 @@ void pairs(benchmark::State& state, std::size_t count, std::size_t in_flight) {
     all.emplace_back("blocking", nodes, std::make_unique<blocking_client>(o));
   }
   run_in_turns(state, all, in_flight);
-}
-
-constexpr std::chrono::seconds peer_round{1};
-
-// A just-in-time compiler and a connection pool need more than the usual warm-up.
-std::unique_ptr<peer_client> warm_peer(const std::string& driver,
-                                       const std::vector<std::uint16_t>& ports,
-                                       std::size_t in_flight) {
-  auto peer = std::make_unique<peer_client>(driver, ports, in_flight);
-  std::vector<sample> not_counted;
-  peer->run(stopwatch::now() + peer_round, in_flight, not_counted);
-  return peer;
-}
-
-// Each driver's counters are named after its file.
-void peers(benchmark::State& state, const std::vector<std::string>& drivers,
-           std::size_t in_flight) {
-  live::masters nodes(5);
-  const options o = nodes.options();
-  std::vector<entrant> all;
-  all.emplace_back("loop", nodes, std::make_unique<loop_client>(o));
-  all.emplace_back("callbacks", nodes, std::make_unique<callback_client>(o));
-  all.emplace_back("blocking", nodes, std::make_unique<blocking_client>(o));
-  std::vector<std::uint16_t> ports;
-  for (const live::redis_server& node : nodes) ports.push_back(node.port());
-  for (const std::string& driver : drivers) {
-    all.emplace_back(std::filesystem::path(driver).stem(), nodes,
-                     warm_peer(driver, ports, in_flight));
-  }
-  run_in_turns(state, all, in_flight, peer_round);
 }
 
 // The masters keep their data in the temporary directory, and fsync is free in memory.
@@ -193,8 +164,10 @@ void add_all(int rounds) {
   }
   for (const std::size_t leases : {25'000U, 50'000U, 100'000U}) {
     add("held/leases:" + std::to_string(leases), 1,
-        [=](benchmark::State& s) { hold_leases(s, leases); });
+        [=](benchmark::State& s) { hold_leases(s, leases, lease_kind::plain); });
   }
+  add("held/readers:25000", 1,
+      [](benchmark::State& s) { hold_leases(s, 25'000, lease_kind::reader); });
   // These pairs are slower, so a p99 needs more rounds.
   const auto add_fsync = [&](std::size_t nodes, std::size_t in_flight) {
     add("fsync/nodes:" + std::to_string(nodes) + "/in_flight:" + std::to_string(in_flight),
@@ -205,10 +178,15 @@ void add_all(int rounds) {
 }
 
 void add_peers(int rounds, const std::vector<std::string>& drivers) {
-  for (const std::size_t in_flight : {1U, 8U, 64U}) {
-    add("peers/in_flight:" + std::to_string(in_flight), rounds,
-        [=](benchmark::State& s) { peers(s, drivers, in_flight); });
+  const auto add_load = [&](const peer_load& load) {
+    add("peers/nodes:" + std::to_string(load.nodes) + "/in_flight:" +
+            std::to_string(load.in_flight) + "/delay_ms:" + std::to_string(load.delay.count()),
+        rounds, [=](benchmark::State& s) { measure_peer_pairs(s, drivers, load); });
+  };
+  for (const std::size_t in_flight : {1U, 64U}) {
+    for (const std::size_t nodes : {1U, 3U, 5U}) add_load({nodes, in_flight});
   }
+  add_load({.nodes = 5, .in_flight = 1, .delay = std::chrono::milliseconds{1}});
 }
 
 void add_etcd(int rounds, const std::string& driver) {

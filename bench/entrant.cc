@@ -54,6 +54,10 @@ double server_input(live::masters& nodes) {
   return info_total(list_of(nodes), "stats", {"total_net_input_bytes:"});
 }
 
+double server_writes(live::masters& nodes) {
+  return info_total(list_of(nodes), "persistence", {"rdb_changes_since_last_save:"});
+}
+
 double percentile(std::vector<nanoseconds> values, double rank) {
   const auto at =
       values.begin() + static_cast<std::ptrdiff_t>(rank * static_cast<double>(values.size() - 1));

@@ -29,6 +29,8 @@ using server_list = std::vector<const live::redis_server*>;
 [[nodiscard]] double server_bytes(live::masters& nodes);
 // The bytes that they have received, together.
 [[nodiscard]] double server_input(live::masters& nodes);
+// The keys that they have set or deleted, together.
+[[nodiscard]] double server_writes(live::masters& nodes);
 
 // The value at `rank`, from 0 to 1, in microseconds. Requires: `values` is not empty.
 [[nodiscard]] double percentile(std::vector<nanoseconds> values, double rank);

@@ -23,7 +23,8 @@ constexpr std::size_t at_once = 256;
 // Some chains of callbacks, each of which acquires the next lease that is still to come.
 class acquirer {
  public:
-  acquirer(lock_manager& locks, std::vector<lease>& leases) : locks_(locks), leases_(leases) {}
+  acquirer(lock_manager& locks, std::vector<lease>& leases, lease_kind kind)
+      : locks_(locks), leases_(leases), kind_(kind) {}
 
   void run() {
     const std::size_t chains = std::min(at_once, leases_.size());
@@ -36,7 +37,10 @@ class acquirer {
 
  private:
   void acquire(std::size_t which) {
-    locks_.acquire_async("held/" + std::to_string(which), {.ttl = ttl, .wait = live::patience})
+    const std::string name = "held/" + std::to_string(which);
+    const lock_options how{.ttl = ttl, .wait = live::patience};
+    (kind_ == lease_kind::reader ? locks_.acquire_shared_async(name, how)
+                                 : locks_.acquire_async(name, how))
         .then([this, which](result<lease> r) noexcept {
           if (!r) return acquire(which);
           leases_[which] = std::move(*r);
@@ -47,13 +51,14 @@ class acquirer {
 
   lock_manager& locks_;
   std::vector<lease>& leases_;
+  const lease_kind kind_;
   std::atomic<std::size_t> to_come_ = 0;
   std::atomic<std::size_t> granted_ = 0;
 };
 
 }  // namespace
 
-void hold_leases(benchmark::State& state, std::size_t count) {
+void hold_leases(benchmark::State& state, std::size_t count, lease_kind kind) {
   live::masters nodes(5);
   options o = nodes.options();
   o.max_locks = count + at_once;
@@ -61,7 +66,7 @@ void hold_leases(benchmark::State& state, std::size_t count) {
   if (!live::all_up(locks)) throw std::runtime_error("not all nodes come up");
   const double stored_before = server_bytes(nodes);
   std::vector<lease> leases(count);
-  acquirer(locks, leases).run();
+  acquirer(locks, leases, kind).run();
   const double stored = server_bytes(nodes) - stored_before;
 
   const double server_before = server_time(nodes);

@@ -9,10 +9,12 @@
 
 namespace redlock::bench {
 
+enum class lease_kind { plain, reader };
+
 // Holds so many on five masters for each iteration of 10 s, which renews each of them once.
 // Counters: cpu_percent of one core, for this process. client_time and server_time are the CPU
 // microseconds per renewal, and server_bytes is the memory per lease on one master.
-void hold_leases(benchmark::State& state, std::size_t count);
+void hold_leases(benchmark::State& state, std::size_t count, lease_kind kind);
 
 }  // namespace redlock::bench
 

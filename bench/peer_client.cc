@@ -58,4 +58,13 @@ std::string peer_client::read_line() const {
   return line;
 }
 
+std::unique_ptr<peer_client> warm_peer(const std::string& driver,
+                                       const std::vector<std::uint16_t>& ports,
+                                       std::size_t in_flight) {
+  auto peer = std::make_unique<peer_client>(driver, ports, in_flight);
+  std::vector<sample> not_counted;
+  peer->run(stopwatch::now() + peer_round, in_flight, not_counted);
+  return peer;
+}
+
 }  // namespace redlock::bench

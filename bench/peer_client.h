@@ -10,6 +10,7 @@
 #define REDLOCK_BENCH_PEER_CLIENT_H
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -36,6 +37,13 @@ class peer_client final : public contestant {
   live::descriptor socket_;
   std::optional<live::process> process_;
 };
+
+inline constexpr std::chrono::seconds peer_round{1};
+
+// Runs one round first: a just-in-time compiler and a connection pool need a long warm-up.
+[[nodiscard]] std::unique_ptr<peer_client> warm_peer(const std::string& driver,
+                                                     const std::vector<std::uint16_t>& ports,
+                                                     std::size_t in_flight);
 
 }  // namespace redlock::bench
 

@@ -27,15 +27,18 @@ echo "$printed" | grep -xF '| 1,000 | 2,000 | 7 | 1.25 | 3 |'
 echo "$printed" | grep -xF '| 10,000 | 0 | 9 |  | 0 |'
 echo "$printed" | grep -xF '| Warm | 2,000 | 250 | 1,100 / 2,200 | 1 |'
 
-forms() {  # COUNTER OURS THEIRS
-  for form in loop callbacks blocking; do printf '"%s_%s": %s, ' $form "$1" "$2"; done
-  printf '"redsync_%s": %s' "$1" "$3"
-}
-tables "{\"name\": \"peers/in_flight:1\", $(forms pair_p50 300 600)},
-  {\"name\": \"peers/in_flight:8\", $(forms pairs_per_second 3000 1000)},
-  {\"name\": \"peers/in_flight:64\", $(forms pairs_per_second 5000 1000),
-   $(forms client_time 40 400), $(forms server_time 50 300)}" |
-  grep -xF '| redsync | Blocking | 2.0 × | 3.0 × | 5.0 × | 10.0 × | 6.0 × |'
+printed=$(tables '
+  {"name": "peers/nodes:5/in_flight:64/delay_ms:0/iterations:5", "rslock_pairs_per_second": 1000,
+   "blocking_pairs_per_second": 5000, "rslock_client_time": 40, "rslock_server_time": 50},
+  {"name": "peers/nodes:5/in_flight:1/delay_ms:1/iterations:5", "rslock_pairs_per_second": 300,
+   "blocking_pairs_per_second": 400},
+  {"name": "held/leases:25000/iterations:1", "client_time": 10, "server_time": 30},
+  {"name": "held/readers:25000/iterations:1", "client_time": 20, "server_time": 90}')
+echo "$printed" | grep -xF '| Masters | In flight | Blocking | rslock |'
+echo "$printed" | grep -xF '| 5 | 64 | 5,000 | 1,000 |'
+echo "$printed" | grep -xF '| 5, 1 ms away | 1 | 400 | 300 |'
+echo "$printed" | grep -xF '| rslock | 40 | 50 |'
+echo "$printed" | grep -F "3.0 × the server CPU and 2.0 × the client's"
 
 printed=$(tables '
   {"name": "etcd/in_flight:1", "fenced_pair_p50": 700, "fenced_pair_p99": 1500,

@@ -1,4 +1,5 @@
 // Command redsync is the benchmark driver for redsync. See bench/peer_client.h for its protocol.
+// It uses go-redis, or rueidis with the build tag of that name.
 package main
 
 import (
@@ -7,8 +8,6 @@ import (
 
 	"github.com/go-redsync/redsync/v4"
 	"github.com/go-redsync/redsync/v4/redis"
-	"github.com/go-redsync/redsync/v4/redis/goredis/v9"
-	goredislib "github.com/redis/go-redis/v9"
 
 	"rounds"
 )
@@ -17,9 +16,7 @@ func main() {
 	inFlight, addresses := rounds.Arguments()
 	var pools []redis.Pool
 	for _, address := range addresses {
-		// A smaller pool would make the goroutines wait for connections.
-		options := goredislib.Options{Addr: address, PoolSize: inFlight}
-		pools = append(pools, goredis.NewPool(goredislib.NewClient(&options)))
+		pools = append(pools, connect(address, inFlight))
 	}
 	locks := redsync.New(pools...)
 
