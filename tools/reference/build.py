@@ -23,7 +23,12 @@ def run_doxygen(include: Path, output: Path) -> list[str]:
     done = subprocess.run(
         ["doxygen", ROOT / "tools/reference/Doxyfile"],
         cwd=include,
-        env={**os.environ, "REDLOCK_VERSION": version, "REDLOCK_API_OUTPUT": str(output)},
+        env={
+            **os.environ,
+            "REDLOCK_VERSION": version,
+            "REDLOCK_API_OUTPUT": str(output),
+            "REDLOCK_API_FRONT_PAGE": str(ROOT / "tools/reference/front_page.dox"),
+        },
         stderr=subprocess.PIPE,
         encoding="utf-8",
         check=False,
