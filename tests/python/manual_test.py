@@ -11,13 +11,14 @@ import pytest
 import redlock_native
 from certificates import certify
 from live import ask, free_port
-from rig import PATIENCE, ROOT, is_refused, run, running
+from rig import PATIENCE, ROOT, is_refused, run, running, sandbox
 
-EXAMPLES = re.findall(r"```python\n(.*?)```", (ROOT / "docs/python.md").read_text(), re.S)
+BLOCKS = re.findall(r"```python\n(.*?)```", (ROOT / "docs/python.md").read_text(), re.S)
+EXAMPLES = [text for text in BLOCKS if "celery" not in text]  # Celery has no type annotations.
 
 
 def example(containing):
-    return next(text for text in EXAMPLES if containing in text)
+    return next(text for text in BLOCKS if containing in text)
 
 
 def test_its_program_runs_and_campaigns_again_after_a_loss(tmp_path, servers):
@@ -59,6 +60,47 @@ def test_its_re_entry_keeps_out_a_second_delivery_of_the_job(locks, rival):
     code = example("owner=").replace("pass  #", "probe()  #")
     with pytest.raises(redlock_native.HeldByOther):
         exec(code, {"locks": locks, "probe": deliver_again})
+
+
+def test_its_periodic_job_runs_once_but_again_after_a_failure(locks, rival, name):
+    def run_on(manager, write):
+        code = example("release_after").replace("nightly/report", name) + "nightly_report()"
+        exec(code, {"locks": manager, "redlock_native": redlock_native, "print": write})
+
+    reports = []
+    with pytest.raises(ZeroDivisionError):
+        run_on(locks, lambda _: 1 / 0)
+    for manager in (locks, rival, locks):
+        run_on(manager, reports.append)
+    assert reports == ["writing the report"]
+    with redlock_native.LockManager(f"127.0.0.1:{free_port()}") as cut_off:
+        with pytest.raises(redlock_native.NoQuorum):
+            run_on(cut_off, reports.append)
+
+
+def test_its_celery_task_retries_until_the_lock_is_free(tmp_path, monkeypatch, rival):
+    def log_until(text):
+        log = ""
+        while text not in log:
+            assert (line := worker.stdout.readline()), log
+            log += line
+        return log
+
+    (tmp_path / "billing.py").write_text(example("celery"))
+    monkeypatch.chdir(tmp_path)
+    celery = [sys.executable, "-m", "celery", "--app=billing"]
+    work = [*celery, "worker", "--pool=prefork", "--concurrency=2", "--loglevel=info"]
+    with sandbox("-n", "1") as broker:
+        monkeypatch.setenv("CELERY_BROKER_URL", f"redis://127.0.0.1:{broker.ports[0]}")
+        with running(work, stderr=subprocess.STDOUT) as worker:
+            try:
+                with rival.lock("invoice/7"):
+                    subprocess.run([*celery, "call", "billing.render", "--args=[7]"], check=True)
+                    assert "rendering" not in log_until("HeldByOther")
+                assert log_until("succeeded").count("rendering") == 1
+            finally:
+                worker.terminate()  # It then ends its forked processes too.
+                worker.communicate(timeout=PATIENCE)
 
 
 def test_its_manager_with_tls_logs_in_and_reports_a_wrong_password(tmp_path):
