@@ -5,6 +5,7 @@
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/ssl.h>
+#include <openssl/x509v3.h>
 #include <sys/stat.h>
 
 #include <algorithm>
@@ -169,6 +170,14 @@ void load_key(SSL_CTX& to, const pem_file& file) {
   file.check(SSL_CTX_use_PrivateKey(&to, key.get()) == 1);
 }
 
+// OpenSSL would otherwise do this in the first handshake, when threads already share the
+// certificate, and ThreadSanitizer reports that as a race. A faulty one still fails only its chain.
+void decode_extensions(X509* certificate) {
+  ERR_set_mark();
+  X509_check_purpose(certificate, -1, 0);
+  ERR_pop_to_mark();
+}
+
 }  // namespace
 
 tls_files::tls_files(const tls_options& o, const tls_files* earlier)
@@ -208,6 +217,7 @@ void tls_files::load_into(SSL_CTX& to) const {
   try {
     if (!trusted.name.empty()) {
       pem_file(trusted).for_each_certificate([&](X509* one, bool /*is_first*/) {
+        decode_extensions(one);
         return X509_STORE_add_cert(SSL_CTX_get_cert_store(&to), one) == 1;
       });
     }
