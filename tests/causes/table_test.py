@@ -294,6 +294,8 @@ def main() -> bool:
     trials = [(row, topology) for row in reversed(ROWS) for topology in row.on.split()
               if re.search(ARGS.rows, f"{row.name} on {topology}")
               and (topology in row.quick_on or not ARGS.quick)]
+    # Under a sanitizer, parsing the machine's trust store can time out, which is a second cause.
+    os.environ["SSL_CERT_FILE"] = os.devnull
     start = time.monotonic()
     with ThreadPoolExecutor(4 if ARGS.quick else 10) as pool:  # the rows mostly wait
         counts = list(pool.map(lambda trial: run(*trial), trials))
