@@ -73,6 +73,22 @@ function(redlock_slow_cases name)
   add_dependencies(slow ${name})
 endfunction()
 
+# redlock_shards(NAME COUNT): deals the cases of a test out to NAME, NAME_2 and so on, which can run
+# in parallel.
+function(redlock_shards name count)
+  set_property(TEST ${name} APPEND PROPERTY ENVIRONMENT GTEST_TOTAL_SHARDS=${count})
+  foreach(number RANGE 2 ${count})
+    add_test(NAME ${name}_${number} COMMAND ${name})
+    foreach(property LABELS TIMEOUT ENVIRONMENT)
+      get_test_property(${name} ${property} value)
+      set_property(TEST ${name}_${number} PROPERTY ${property} ${value})
+    endforeach()
+    math(EXPR index "${number} - 1")
+    set_property(TEST ${name}_${number} APPEND PROPERTY ENVIRONMENT GTEST_SHARD_INDEX=${index})
+  endforeach()
+  set_property(TEST ${name} APPEND PROPERTY ENVIRONMENT GTEST_SHARD_INDEX=0)
+endfunction()
+
 # redlock_tests(PROGRAM SUBJECTS … LINK … LABEL …): the same of many SUBJECT_test.cc, each a test
 # called LABEL_SUBJECT. They are one program, since most of what each would compile is the same.
 # An optional PREFIX replaces the label in the names.

@@ -97,6 +97,7 @@ if(REDLOCK_SANITIZE)  # these need tens of thousands of script calls, or many ne
   redlock_slow_cases(trouble_test a_busy_lock.* early_wakeups.* a_split_vote.* */a_distant_waiter.*
     */waiting_clients.* */a_reconnect.during_the_first_contact_* */a_slow_route.*
     late_replies.* */expiring_counters.*)
+  redlock_shards(trouble_test 3)
 endif()
 
 # The default stages of .ci/run use fixed seeds, so that the verdict depends only on the sources.
