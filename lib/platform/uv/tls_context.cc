@@ -3,7 +3,9 @@
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 
+#include <atomic>
 #include <mutex>
+#include <new>
 #include <stdexcept>
 #include <vector>
 
@@ -31,6 +33,19 @@ void check_openssl() {
                            (reason != nullptr ? reason : "unknown error"));
 }
 
+// For a context that must not be freed, since OpenSSL may be cleaning up. A leak checker would
+// otherwise fail the exiting process.
+void keep_reachable(SSL_CTX* abandoned) noexcept {
+  struct entry {
+    SSL_CTX* kept;
+    const entry* next;
+  };
+  static std::atomic<const entry*> newest = nullptr;
+  if (auto* const added = new (std::nothrow) entry{abandoned, nullptr}) {
+    added->next = newest.exchange(added);
+  }
+}
+
 struct context {
   explicit context(tls_files from) : files(std::move(from)) {
     check_openssl();
@@ -56,7 +71,7 @@ struct context {
   struct deleter {
     void operator()(SSL_CTX* c) const noexcept {
       const process_gate gate(gate_section::tls_session);
-      if (!is_exiting()) SSL_CTX_free(c);
+      is_exiting() ? keep_reachable(c) : SSL_CTX_free(c);
     }
   };
   const tls_files files;
