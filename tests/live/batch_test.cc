@@ -106,7 +106,8 @@ struct batches : testing::Test {
     for (int i = 0; i < count; ++i) {
       const std::string name = std::to_string(i % resources);
       lock_options how{.ttl = 60s, .fenced = i % 4 == 3 && i % 3 != 2};
-      if (i % 3 == 1) how.owner = "owner " + std::to_string(i);
+      const std::string owner = "owner " + std::to_string(i);
+      if (i % 3 == 1) how.owner = owner;
       if (i % 3 == 2) how.permits = 10;
       all.emplace_back(i % 3 == 0 ? locks->acquire_shared_async(name, how)
                                   : locks->acquire_async(name, how));
