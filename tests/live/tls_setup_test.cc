@@ -19,8 +19,9 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// The thread sanitizer aborts when a child's thread reuses the stack of a parent's.
-#ifdef __SANITIZE_THREAD__
+// The thread sanitizer aborts when a child's thread reuses the stack of a parent's. The address
+// sanitizer's allocator stays locked in the child if another thread was using it at the fork().
+#if defined(__SANITIZE_THREAD__) || defined(__SANITIZE_ADDRESS__)
 constexpr bool can_fork_with_threads = false;
 #else
 constexpr bool can_fork_with_threads = true;
