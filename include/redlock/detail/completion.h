@@ -4,6 +4,7 @@
 #ifndef REDLOCK_DETAIL_COMPLETION_H
 #define REDLOCK_DETAIL_COMPLETION_H
 
+#include <condition_variable>
 #include <functional>
 #include <future>
 #include <memory>
@@ -12,7 +13,6 @@
 #include <stop_token>
 #include <utility>
 
-#include "redlock/detail/wake_up.h"
 #include "redlock/result.h"
 
 namespace redlock::detail {
@@ -40,9 +40,10 @@ template <class T>
 class blocked final : public completion<T> {
  public:
   void complete(result<T> r) noexcept override {
-    std::unique_lock lock(mutex_);
+    const std::lock_guard lock(mutex_);
     outcome_.emplace(std::move(r));
-    ended_.notify_and_unlock(lock);  // The waiter may destroy this object at once.
+    // Under the lock: the waiter owns this object and may destroy it as soon as it can look.
+    ended_.notify_one();
   }
 
   [[nodiscard]] bool has_ended() noexcept {
@@ -52,7 +53,7 @@ class blocked final : public completion<T> {
 
   void wait() noexcept {
     std::unique_lock lock(mutex_);
-    while (!outcome_.has_value()) ended_.wait(lock);
+    ended_.wait(lock, [this] { return outcome_.has_value(); });
   }
 
   // REQUIRES: has_ended()
@@ -60,7 +61,7 @@ class blocked final : public completion<T> {
 
  private:
   std::mutex mutex_;
-  wake_up ended_;
+  std::condition_variable ended_;
   std::optional<result<T>> outcome_;
 };
 
