@@ -3,6 +3,9 @@
 #include "redlock/operation.h"
 
 #include <gtest/gtest.h>
+#include <linux/futex.h>
+#include <sys/syscall.h>
+#include <unistd.h>
 
 #include <chrono>
 #include <functional>
@@ -88,6 +91,36 @@ concept takes_callback = requires(Op&& op, F f) {
 
 operation<std::unique_ptr<int>> slow(history& h) {
   return operation<std::unique_ptr<int>>(std::make_unique<slow_start>(h));
+}
+
+// The sanitizers report a waker that touches the object too late. A lost wake-up hangs.
+TEST(a_blocked_thread, may_destroy_its_completion_as_soon_as_it_sees_the_result) {
+  for (int i = 0; i < 2000; ++i) {
+    auto waiter = std::make_unique<detail::blocked<int>>();
+    const std::jthread waker([target = waiter.get(), i] { target->complete(i); });
+    waiter->wait();
+    EXPECT_EQ(waiter->take().value(), i);
+    waiter.reset();
+  }
+}
+
+TEST(a_blocked_thread, ignores_late_wakes_for_an_earlier_object_at_its_address) {
+  detail::blocked<int> waiter;
+  auto waiting = std::async(std::launch::async, [&] { waiter.wait(); });
+  const auto has_returned = [&] {
+    return waiting.wait_for(std::chrono::milliseconds{1}) == std::future_status::ready;
+  };
+  long woken = 0;
+  for (int round = 0; round < 30'000 && woken < 3 && !has_returned(); ++round) {
+    for (std::size_t at = 0; at < sizeof waiter; at += 4) {
+      woken += ::syscall(SYS_futex, reinterpret_cast<char*>(&waiter) + at, FUTEX_WAKE_PRIVATE, 1);
+    }
+  }
+  EXPECT_GE(woken, 3);
+  EXPECT_FALSE(has_returned());
+  waiter.complete(7);
+  waiting.get();
+  EXPECT_EQ(waiter.take().value(), 7);
 }
 
 TEST(Operation, NeverStartsIfItIsDropped) {

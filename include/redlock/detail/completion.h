@@ -4,7 +4,6 @@
 #ifndef REDLOCK_DETAIL_COMPLETION_H
 #define REDLOCK_DETAIL_COMPLETION_H
 
-#include <condition_variable>
 #include <functional>
 #include <future>
 #include <memory>
@@ -13,6 +12,7 @@
 #include <stop_token>
 #include <utility>
 
+#include "redlock/detail/wake_up.h"
 #include "redlock/result.h"
 
 namespace redlock::detail {
@@ -40,10 +40,9 @@ template <class T>
 class blocked final : public completion<T> {
  public:
   void complete(result<T> r) noexcept override {
-    const std::lock_guard lock(mutex_);
+    std::unique_lock lock(mutex_);
     outcome_.emplace(std::move(r));
-    // Under the lock: the waiter owns this object and may destroy it as soon as it can look.
-    ended_.notify_one();
+    ended_.notify_and_unlock(lock);  // The waiter may destroy this object at once.
   }
 
   [[nodiscard]] bool has_ended() noexcept {
@@ -53,7 +52,7 @@ class blocked final : public completion<T> {
 
   void wait() noexcept {
     std::unique_lock lock(mutex_);
-    ended_.wait(lock, [this] { return outcome_.has_value(); });
+    while (!outcome_.has_value()) ended_.wait(lock);
   }
 
   // REQUIRES: has_ended()
@@ -61,7 +60,7 @@ class blocked final : public completion<T> {
 
  private:
   std::mutex mutex_;
-  std::condition_variable ended_;
+  wake_up ended_;
   std::optional<result<T>> outcome_;
 };
 

@@ -1,11 +1,13 @@
 #include "platform/uv/system_calls.h"
 
 #include <fcntl.h>
+#include <linux/futex.h>
 #include <linux/magic.h>
 #include <sys/eventfd.h>
 #include <sys/mman.h>
 #include <sys/random.h>
 #include <sys/socket.h>
+#include <sys/syscall.h>
 #include <sys/vfs.h>
 #include <unistd.h>
 
@@ -13,8 +15,10 @@
 #include <cerrno>
 #include <cstdint>
 #include <system_error>
+#include <utility>
 
 #include "redlock/detail/descriptor_latch.h"
+#include "redlock/detail/wake_up.h"
 #include "util/check.h"
 
 namespace redlock::platform::uv {
@@ -85,5 +89,21 @@ int descriptor_latch::open() noexcept {
 
 // A semaphore with the highest count stays readable even if the caller reads it.
 void descriptor_latch::set() const noexcept { ::eventfd_write(written_, UINT64_MAX - 1); }
+
+void wake_up::wait(std::unique_lock<std::mutex>& lock) noexcept {
+  is_awaited_ = 1;
+  lock.unlock();
+  ::syscall(SYS_futex, &is_awaited_, FUTEX_WAIT_PRIVATE, 1, nullptr);
+  lock.lock();
+}
+
+// A thread that is woken before the unlock only blocks again. After the unlock, the object may be
+// gone: the kernel does not read the address, and any new user of it tolerates a spurious wake.
+void wake_up::notify_and_unlock(std::unique_lock<std::mutex>& lock) noexcept {
+  const auto address = reinterpret_cast<std::uintptr_t>(&is_awaited_);
+  const bool was_awaited = std::exchange(is_awaited_, 0) != 0;
+  lock.unlock();
+  if (was_awaited) ::syscall(SYS_futex, address, FUTEX_WAKE_PRIVATE, 1);
+}
 
 }  // namespace redlock::detail

@@ -13,6 +13,7 @@
 
 #include "platform/uv/uv_handle.h"
 #include "redlock/detail/descriptor_latch.h"
+#include "redlock/detail/wake_up.h"
 #include "util/check.h"
 
 namespace redlock::platform::uv {
@@ -91,5 +92,15 @@ int descriptor_latch::open() noexcept {
 
 // The end of a stream stays readable. Unlike close(), this works while a forked child has a copy.
 void descriptor_latch::set() const noexcept { ::shutdown(written_, SHUT_WR); }
+
+void wake_up::wait(std::unique_lock<std::mutex>& lock) noexcept {
+  is_awaited_ = 1;
+  notified_.wait(lock);
+}
+
+void wake_up::notify_and_unlock(std::unique_lock<std::mutex>& lock) noexcept {
+  if (is_awaited_ != 0) notified_.notify_one();
+  lock.unlock();
+}
 
 }  // namespace redlock::detail
