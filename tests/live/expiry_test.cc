@@ -23,6 +23,8 @@ class behind_a_blocked_loop : public with_masters<1> {
     };
     locks_ = std::make_unique<lock_manager>(std::move(o));
   }
+  // After a failed assertion, events may still be on their way to `ends_`.
+  void TearDown() override { shut_down(); }
   void shut_down() {
     locks_.reset();
     ASSERT_TRUE(loop_.run_out());
