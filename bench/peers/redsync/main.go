@@ -19,9 +19,11 @@ func main() {
 		pools = append(pools, connect(address, inFlight))
 	}
 	locks := redsync.New(pools...)
+	// Fail-fast returns once a majority has answered.
+	options := []redsync.Option{redsync.WithExpiry(10 * time.Second), redsync.WithFailFast(true)}
 
 	rounds.Serve(inFlight, func(resource string) (func() error, error) {
-		mutex := locks.NewMutex(resource, redsync.WithExpiry(10*time.Second))
+		mutex := locks.NewMutex(resource, options...)
 		return func() error {
 			if released, err := mutex.Unlock(); !released {
 				return fmt.Errorf("the release was not confirmed: %w", err)
