@@ -132,6 +132,16 @@ TEST_F(input_files, server_names_match_as_in_curl) {
   expect_in(ping(common_name, {.ca_file = authority().file()}), "is refused");
 }
 
+TEST_F(input_files, a_faulty_extension_does_not_affect_the_rest_of_a_bundle) {
+  const redis_server server(serving(ca_.issue("server", "IP:127.0.0.1")));
+  const std::string client = ca_.issue("client", "DNS:client");
+  const std::string faulty = contents(ca_.issue("faulty", "DER:00"));
+  for (const std::string& bundle : {faulty + contents(ca_.file()), contents(ca_.file()) + faulty}) {
+    EXPECT_EQ(ping(server, {.ca_file = piped(bundle), .certificate_file = client}), "PONG");
+  }
+  expect_in(ping(server, {.ca_file = piped(faulty), .certificate_file = client}), "is refused");
+}
+
 TEST_F(input_files, tls_files_may_be_pipes_and_their_faults_are_named) {
   const redis_server server(serving(ca_.issue("server", "IP:127.0.0.1")));
   const std::string both = contents(ca_.issue("client", "DNS:client"));
