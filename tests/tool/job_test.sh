@@ -231,7 +231,7 @@ it_ends_the_whole_job_whatever_it_signals_or_waits_for() {
   await has_ended a
   start_job '"$WORKER" a & wait' "${options[@]}" --ttl 2s
   await_started a
-  expect 0 "$redlock" release --force --yes r
+  expect 0 "$redlock" release --force --yes --node-timeout 20s r
   expect_exit 74
   expect_ended a
 }
@@ -368,7 +368,7 @@ it_says_that_a_process_survives_the_end_of_the_job() {
   for start_it in '"$FOREIGN"' 'setsid "$FOREIGN"'; do
     start_job "$start_it & wait" --ttl 3s --kill-after 100ms
     await_started a
-    expect 0 "$redlock" release --force --yes r
+    expect 0 "$redlock" release --force --yes --node-timeout 20s r
     expect_exit 74
     await_refusal
     [ "$(grep -c 'may still be running' err)" = 1 ] || fail "$(cat err)"
@@ -420,7 +420,7 @@ it_says_that_a_process_has_changed_its_user_before_sigkill() {
   start_job 'trap "exec \"\$FOREIGN\"" TERM; : >ready; while :; do sleep 0.05; done' \
     --ttl 3s --kill-after 3s
   await test -e ready
-  expect 0 "$redlock" release --force --yes r
+  expect 0 "$redlock" release --force --yes --node-timeout 20s r
   await_started a
   await_refusal
   rm a.pid
