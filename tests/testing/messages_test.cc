@@ -5,6 +5,7 @@
 #include <functional>
 #include <string>
 
+#include "on_cluster.h"
 #include "redlock/election.h"
 #include "redlock/testing.h"
 
@@ -108,6 +109,37 @@ TEST_F(a_message, gives_one_clause_and_no_stale_round_trip_for_all_nodes_that_ti
         << why.message();
     EXPECT_EQ(why.message().find("no reply"), why.message().rfind("no reply")) << why.message();
   }
+}
+
+// If the end of a wait cuts the last attempt short, the attempt before it gives the result.
+TEST_F(a_message, names_the_holder_whatever_happens_to_an_attempt_that_is_cut_short) {
+  int refusals = 0;
+  for (const bool crashes : {true, false}) {
+    for (auto fault_at = 150ms; fault_at <= 210ms; fault_at += 2ms) {
+      testing::cluster masters;
+      lock_manager holder(masters.options());
+      lock_manager waiter(masters.options());
+      lease held = holder.acquire("r", {.label = "web"}).value();
+      masters.delay(1, 30ms);
+      masters.delay(2, 30ms);
+      const testing::started waiting(waiter.acquire_async("r", {.wait = 200ms}));
+      masters.advance(fault_at);
+      if (crashes) {
+        for (std::size_t n = 0; n < masters.size(); ++n) masters.stop(n);
+      } else {
+        ASSERT_TRUE(held.release());
+      }
+      masters.advance(1s);
+      if (testing::error_of(waiting.outcome()) != errc::held_by_other) continue;
+      for (const node_answer& n : waiting.outcome().error().nodes()) {
+        if (n.answer != answer::refused) continue;
+        ++refusals;
+        EXPECT_TRUE(n.text.ends_with("@web"))
+            << n.node << (crashes ? ", crash at " : ", release at ") << fault_at.count();
+      }
+    }
+  }
+  EXPECT_GT(refusals, 0);
 }
 
 TEST_F(a_message, does_not_call_a_term_that_reaches_max_hold_slow) {

@@ -91,20 +91,31 @@ std::string timeout_text(const detail::answer_cause& cause) {
 }
 
 void vote_report::remember(const core::command& c, const protocol::node_reply& r) {
-  if (c.what == core::verb::join || c.what == core::verb::leave) return;
-  // The reply to a successful rollback must not overwrite the reason why the attempt failed.
+  if (r.answer == answer::yes || c.what == core::verb::join || c.what == core::verb::leave) return;
+  // The reply to a rollback must not overwrite the reason why the attempt failed.
   if (c.what == core::verb::release && r.text.empty()) return;
   if (said_ == nullptr) said_ = std::make_unique<std::vector<remark>>();
-  if (said_->size() <= c.node) said_->resize(c.node + std::size_t{1});
-  (*said_)[c.node] = {std::string(r.text), r.key_left, r.answer, std::string(r.permit_holder)};
+  std::erase_if(*said_, [&](const remark& m) { return m.node == c.node && m.answer == r.answer; });
+  said_->push_back(
+      {std::string(r.text), r.key_left, c.node, r.answer, std::string(r.permit_holder)});
 }
 
-bool vote_report::names_any(const lost_leases& lost, core::node_set refusing) const {
-  if (lost.empty() || said_ == nullptr) return false;
-  for (const core::node_id n : refusing& core::node_set::first(said_->size())) {
-    const remark& said = (*said_)[n];
+const vote_report::remark* vote_report::find(core::node_id n, answer a) const {
+  if (said_ == nullptr) return nullptr;
+  // A campaign counts a denial as an error (D8).
+  const auto last = std::find_if(said_->rbegin(), said_->rend(), [n, a](const remark& m) {
+    return m.node == n && (m.answer == a || (a == answer::error && m.answer == answer::denied));
+  });
+  return last == said_->rend() ? nullptr : &*last;
+}
+
+bool vote_report::names_any(const lost_leases& lost, const core::ballot& b) const {
+  if (lost.empty()) return false;
+  for (const core::node_id n : b.no()) {
+    const remark* const said = find(n, b.said(n));
+    if (said == nullptr) continue;
     const auto token =
-        protocol::parse_token(said.permit_holder.empty() ? said.text : said.permit_holder);
+        protocol::parse_token(said->permit_holder.empty() ? said->text : said->permit_holder);
     if (token && lost.contains(token->base)) return true;
   }
   return false;
@@ -112,7 +123,6 @@ bool vote_report::names_any(const lost_leases& lost, core::node_set refusing) co
 
 failure vote_report::explain(errc code, const core::lock_operation& op, const lane_nodes& lane,
                              const lost_leases& lost, core::time_point now) const {
-  const auto said = said_ != nullptr ? std::span<const remark>(*said_) : std::span<const remark>();
   if (code == errc::held_by_other && lacks_refusal(op)) {
     return {code, "others of this lock_manager wait for it or have it, and come first"};
   }
@@ -132,12 +142,9 @@ failure vote_report::explain(errc code, const core::lock_operation& op, const la
     const answer a = b.said(n);
     nodes.push_back({.node = lane[n].name(), .answer = a});
     node_answer& one = nodes.back();
-    // A stored reply with another answer belongs to a later command. But a campaign counts a denial
-    // as an error (D8).
-    if (a != answer::yes && n < said.size() &&
-        (said[n].answer == a || (a == answer::error && said[n].answer == answer::denied))) {
-      one.text = said[n].text;
-      one.left = said[n].key_left;
+    if (const remark* const said = find(n, a)) {
+      one.text = said->text;
+      one.left = said->key_left;
     }
     if (a == answer::guarded && lane.view().connecting.contains(n)) {
       // After a pause of the client, a master counts as guarded until its witnesses have replied.
@@ -183,7 +190,7 @@ failure vote_report::explain(errc code, const core::lock_operation& op, const la
           "user's ACL";
   }
   if (was_stalled) detail = "it was queued behind other acquires";
-  if ((code == errc::held_by_other || code == errc::no_quorum) && names_any(lost, b.no())) {
+  if ((code == errc::held_by_other || code == errc::no_quorum) && names_any(lost, b)) {
     detail = "a lost lease of this lock_manager still keeps its keys: release or destroy it first";
   }
   if (code == errc::too_slow && !was_held) detail = why_too_slow(op, now);

@@ -1,5 +1,5 @@
 // vote_report: builds an operation's failures, with an explanation for each node. For that, it
-// remembers the text of each node's last reply.
+// remembers the texts of the nodes' replies.
 
 #ifndef REDLOCK_LIB_CLIENT_OPERATIONS_VOTE_REPORT_H
 #define REDLOCK_LIB_CLIENT_OPERATIONS_VOTE_REPORT_H
@@ -31,18 +31,23 @@ class vote_report {
                                 const lost_leases& lost, core::time_point now) const;
 
  private:
-  // The parts of one node's last reply that a failure can show.
+  // The parts of a reply that a failure can show.
   struct remark {
     std::string text;
     core::milliseconds key_left{0};
+    core::node_id node = 0;
     redlock::answer answer = answer::yes;
     std::string permit_holder;
   };
   void remember(const core::command& c, const protocol::node_reply& r);
-  // True if a node in `refusing` has named the token of one of the `lost` leases.
-  [[nodiscard]] bool names_any(const lost_leases& lost, core::node_set refusing) const;
+  // Returns the node's last reply with this answer, or null.
+  [[nodiscard]] const remark* find(core::node_id n, answer a) const;
+  // True if a node that voted no has named the token of one of the `lost` leases.
+  [[nodiscard]] bool names_any(const lost_leases& lost, const core::ballot& b) const;
 
-  // One remark for each node. It is null until a reply has a text, to keep uncontended locks small.
+  // The last remark for each node and answer, oldest first. One for each node would not do, since a
+  // failure can rest on an attempt before the last (G4). It is null until a reply has a text, to
+  // keep uncontended locks small.
   std::unique_ptr<std::vector<remark>> said_;
 };
 
