@@ -102,7 +102,7 @@ redlock_status call_back(void (*callback)(void*, redlock_status, const char*, Ha
           redlock_free(text);
         });
     return {};
-  });
+  });  // NOLINT(clang-analyzer-cplusplus.NewDeleteLeaks): the closure owns the handle
 }
 
 }  // namespace redlock::c

@@ -47,13 +47,13 @@ class grant : public call {
   // Returns the lease, or an empty one after leave_keys(). REQUIRES: the acquire has succeeded.
   lease& use() {
     used_by(PyThread_get_thread_ident());
-    return has_left_keys_ ? empty_ : *get<lease>();
+    return has_left_keys_ ? empty_ : std::get<lease>(state_->ended);
   }
 
   // Likewise, but also after leave_keys().
   const lease& granted() {
     use();
-    return *get<lease>();
+    return std::get<lease>(state_->ended);
   }
 
   // Returns lease::why(), with the name of the resource.
