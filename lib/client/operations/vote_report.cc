@@ -29,7 +29,8 @@ bool lacks_refusal(const core::lock_operation& op) {
 }
 
 // Returns a ballot with a fault for each node that could not vote on an attempt now. This explains
-// the failure of an operation that gave up in a queue before it made an attempt (A3, W15).
+// the failure of an operation that gave up before it made an attempt: in a queue (A3, W15), or
+// while the nodes were still connecting (G4).
 core::ballot faults_without_attempt(const core::lock_config& config, const lane_nodes& lane,
                                     core::time_point now) {
   core::ballot b(config.nodes, config.quorum);
@@ -126,15 +127,17 @@ failure vote_report::explain(errc code, const core::lock_operation& op, const la
   if (code == errc::held_by_other && lacks_refusal(op)) {
     return {code, "others of this lock_manager wait for it or have it, and come first"};
   }
-  const bool was_stalled = code == errc::no_quorum && op.valid_until() == core::time_point{} &&
-                           op.scheduler().log().basis() != core::attempt_log::evidence::votes;
-  const core::ballot b = was_stalled ? faults_without_attempt(op.config(), lane, now) : op.votes();
+  const bool was_held = op.valid_until() != core::time_point{};
+  const bool is_outage = code == errc::no_quorum && !was_held;
+  const bool was_stalled =
+      is_outage && op.scheduler().log().basis() != core::attempt_log::evidence::votes;
+  const bool has_no_votes = was_stalled || (is_outage && op.attempt() == 0);
+  const core::ballot b = has_no_votes ? faults_without_attempt(op.config(), lane, now) : op.votes();
   const redlock::votes votes{.nodes = static_cast<std::uint8_t>(b.nodes()),
                              .quorum = static_cast<std::uint8_t>(b.quorum()),
                              .yes = static_cast<std::uint8_t>(b.yes().size()),
                              .refused = static_cast<std::uint8_t>(b.no().size()),
                              .faults = static_cast<std::uint8_t>(b.faults().size())};
-  const bool was_held = op.valid_until() != core::time_point{};
   const bool adopts = op.lock().purpose() == core::lock_purpose::adopt;
   std::string detail;
   std::vector<node_answer> nodes;

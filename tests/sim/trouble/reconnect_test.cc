@@ -143,6 +143,38 @@ TEST_P(a_reconnect, of_an_idle_client_starts_its_back_off_afresh) {
             100 * ms);
 }
 
+result<lease> wait_briefly(lock_manager& locks, std::string_view kind) {
+  const lock_options o{.wait = 200ms, .permits = kind == "permit" ? 2U : 0U};
+  if (kind == "shared") return locks.acquire_shared(lock_keys[0], o);
+  if (kind == "set") return locks.acquire({lock_keys[0], lock_keys[1]}, o);
+  return locks.acquire(lock_keys[0], o);
+}
+
+// A wait that is shorter than connect_timeout can end before any attempt has been made (G4).
+TEST_P(a_reconnect, or_first_connection_that_outlasts_a_wait_is_named_in_the_failure) {
+  for (const bool was_connected : {true, false}) {
+    for (const std::string_view kind : {"plain", "shared", "permit", "set"}) {
+      SCOPED_TRACE(std::string(kind) + (was_connected ? ", reconnect" : ", first connection"));
+      default_world world(GetParam());
+      lock_manager& locks = was_connected ? world.add_client() : world.start_client();
+      if (was_connected) world.cut();
+      for (server& s : world.nodes.servers()) s.stopped = world.run.now() + 5'000 * ms;
+      world.pass(20 * ms);
+      const result<lease> got = wait_briefly(locks, kind);
+      ASSERT_FALSE(got);
+      const failure& why = got.error();
+      EXPECT_EQ(why.code(), errc::no_quorum);
+      EXPECT_EQ(why.votes().faults, why.votes().nodes);
+      EXPECT_EQ(why.message().find("queued"), std::string::npos) << why.message();
+      ASSERT_FALSE(why.nodes().empty()) << why.message();
+      for (const node_answer& n : why.nodes()) {
+        EXPECT_NE(n.text, "");
+        EXPECT_NE(why.message().find(n.node), std::string::npos) << why.message();
+      }
+    }
+  }
+}
+
 INSTANTIATE_TEST_SUITE_P(on, a_reconnect, ::testing::ValuesIn(all_deployments));
 
 // The keys have expired by the end of the reconnect, so the release is never resent. The call must
