@@ -500,7 +500,7 @@ it_uses_the_conflict_exit_code_only_for_conflicts() {
   expect 75 "$redlock" run --wait 30s -E 0 r -- sh -c 'exit 75'
   start_job 'exec "$WORKER" a'
   answers 0 "$redlock" run --conflict-exit-code 0 r -- false
-  answers 255 "$redlock" run --wait 100ms -E 255 r -- false
+  answers 255 "$redlock" run --wait 100ms --node-timeout 20s -E 255 r -- false
   kill_servers 1
   expect 69 "$redlock" run -E 0 r -- true
 }
@@ -551,7 +551,7 @@ it_is_quiet_only_about_another_holder() {
   start_job 'exec "$WORKER" a'
   answers 75 "$redlock" run --quiet r -- true
   [ ! -s "$scratch/exits.err" ] || fail "$(cat "$scratch/exits.err")"
-  answers 0 "$redlock" run -q -E 0 --wait 50ms --hold-at-least 1s r -- false
+  answers 0 "$redlock" run -q -E 0 --wait 50ms --node-timeout 20s --hold-at-least 1s r -- false
   [ ! -s "$scratch/exits.err" ] || fail "$(cat "$scratch/exits.err")"
   redis-cli -p "$(node_ports)" SET redlock:forever x >"$scratch/out"
   answers 75 "$redlock" run --quiet forever -- true

@@ -17,7 +17,7 @@ blames_nobody() {
 
 it_names_the_ancestor_however_far_away() {
   blames_ancestor a -- "$redlock" run a -- true
-  blames_ancestor --client-name web b -- "$redlock" acquire --wait 200ms b
+  blames_ancestor --client-name web b -- "$redlock" acquire --wait 200ms --node-timeout 20s b
   blames_ancestor --client-name web c d -- "$redlock" run e -- \
     env -i REDLOCK_NODES="$REDLOCK_NODES" sh -c '"$0" run d f -- true; exit' "$redlock"
   expect_line "$scratch/exits.err" '^redlock: d: held by web, '
