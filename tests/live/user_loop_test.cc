@@ -25,8 +25,8 @@ std::size_t threads() {
                     std::filesystem::directory_iterator()));
 }
 
-options on(user_loop& loop, const masters& nodes) {
-  options o = nodes.options();
+options on(user_loop& loop, const masters& nodes, const timeouts& limits = {}) {
+  options o = nodes.options(limits);
   o.loop = loop.get();
   return o;
 }
@@ -224,6 +224,21 @@ TEST_F(on_a_loop_of_the_users, the_destructor_writes_the_releases_of_leases_that
   EXPECT_TRUE(loop.run_out());
 }
 
+TEST_F(on_a_loop_of_the_users, the_destructor_returns_while_its_releases_await_a_reply) {
+  user_loop loop;
+  auto locks =
+      std::make_unique<lock_manager>(on(loop, nodes, {.node_timeout = 30s, .hung_timeout = 60s}));
+  const lease held = must(loop.end_of(locks->acquire_async("r", {.ttl = 60s, .wait = 10s})));
+  for (redis_server& node : nodes) node.stop();
+  const auto start = clock::now();
+  locks.reset();
+  EXPECT_LT(clock::now() - start, at_once);
+  EXPECT_NE(uv_run(loop.get(), UV_RUN_NOWAIT), 0) << "the releases have already timed out";
+  for (redis_server& node : nodes) node.cont();
+  EXPECT_TRUE(loop.run_out());
+  EXPECT_TRUE(nodes.become_empty());
+}
+
 TEST_F(on_a_loop_of_the_users, a_manager_leaves_within_a_node_timeout_though_nobody_answers) {
   user_loop loop;
   const options o = on(loop, nodes);
@@ -232,7 +247,6 @@ TEST_F(on_a_loop_of_the_users, a_manager_leaves_within_a_node_timeout_though_nob
   for (redis_server& node : nodes) node.stop();
   const auto start = clock::now();
   locks.reset();
-  EXPECT_LT(clock::now() - start, o.node_timeout / 2);
   EXPECT_TRUE(loop.run_out());
   EXPECT_LT(clock::now() - start, 2 * o.node_timeout);
 }
