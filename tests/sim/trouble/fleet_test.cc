@@ -227,7 +227,8 @@ TEST_P(a_dead_route, fails_no_renewal_or_release_for_the_sake_of_patience) {
       world_.pass(3 * sec);
       EXPECT_EQ(releases ? outcome_of(held->release()) : outcome_of(held->renew()), "ok");
     }
-    world_.pass(5 * sec);
+    // The next lease may need other shards, whose links stay patient for twice the stall.
+    world_.pass(20 * sec + without_patience);
   }
 }
 
