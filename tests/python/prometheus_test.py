@@ -93,8 +93,13 @@ def test_a_scrape_in_a_forked_child_starts_nothing(name: str) -> None:
 
 
 def test_only_this_module_needs_prometheus_client(name: str) -> None:
-    done = run(EXPORTING, name, "import sys; sys.modules['prometheus_client'] = None", status=1)
-    assert done.stderr.endswith("with the extra [prometheus].\n")
+    done = run("""
+        try:
+            import redlock_native.prometheus
+        except ModuleNotFoundError as error:
+            print(error)
+    """, name, "import sys; sys.modules['prometheus_client'] = None")
+    assert done.stdout.endswith("with the extra [prometheus].\n")
 
 
 class TestMultiprocessMode:
