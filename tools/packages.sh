@@ -76,7 +76,7 @@ sets_of() {
       subproject) echo git meson ;;
       conan) echo ca-certificates python3 python3-venv ;;
       python) echo g++ git python3-dev python3-venv libhiredis-dev libuv1-dev libssl-dev ;;
-      python-asan) echo clang-19 libclang-rt-19-dev llvm-19 ;;  # the last names the frames
+      python-asan) echo clang-19 libclang-rt-19-dev llvm-19 ;;  # llvm-19 has the symbolizer
       vcpkg) echo curl git tar unzip zip ;;
       libcxx) echo clang-19 libc++-19-dev libc++abi-19-dev ;;
       meson) echo meson clang binutils dpkg-dev ;;
