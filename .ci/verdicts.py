@@ -96,6 +96,8 @@ def main() -> bool:
     parser.add_argument("command", nargs="+",
                         help=f"the check; with status {INCOMPLETE}, it passes but is not cached")
     arguments = parser.parse_args()
+    if not (ROOT / ".git").exists() or not shutil.which("git"):  # nothing can list the inputs
+        return subprocess.call(arguments.command) in (0, INCOMPLETE)
     for path in arguments.path:
         if not files_in(path):
             parser.error(f"--path {path} matches no file")

@@ -196,6 +196,14 @@ class Paths(Case):
             self.assertFalse(self.runs(2), path)
             self.assertFalse(self.runs(2, CCACHE_DISABLE="1"), path)
 
+    def test_the_check_always_runs_in_a_copy_without_git(self) -> None:
+        self.stand_in("check")
+        shutil.rmtree(self.root / ".git")
+        self.command = (".ci/verdicts.py", "--tool=check -V", "--path=tests", "check")
+        for _ in range(2):
+            self.assertTrue(self.runs())
+        self.assertTrue(self.runs(1, MEANWHILE="exit 3"))
+
 
 if __name__ == "__main__":
     unittest.main()
