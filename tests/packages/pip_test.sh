@@ -3,8 +3,6 @@
 set -euo pipefail
 # shellcheck source=tests/packages/common.sh
 . "$(dirname "$0")/common.sh"
-# shellcheck source=/dev/null
-. /exchange/settings
 cd "$(mktemp -d)"
 export DEBIAN_FRONTEND=noninteractive PIP_DISABLE_PIP_VERSION_CHECK=1
 
