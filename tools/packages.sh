@@ -93,7 +93,7 @@ sets_of() {
       manifests) echo docker-compose etcd-server openssl python3 ;;
       stores) sets_of server && echo postgresql libpq-dev mariadb-server-core iproute2 ;;
       test)
-        sets_of server && echo openssl zsh python3 python3-yaml original-awk perl
+        sets_of server && echo git openssl zsh python3 python3-yaml original-awk perl
         if has_valkey; then echo valkey-server; fi
         ;;
       coverage) echo gcovr ;;

@@ -23,7 +23,7 @@ expect() {  # STATUS OUTPUT [LINE OF os-release…]
   fi
 }
 
-names='redis-server redis-tools openssl zsh python3 python3-yaml original-awk perl'
+names='redis-server redis-tools git openssl zsh python3 python3-yaml original-awk perl'
 without_valkey="to be installed by root: $names"
 with_valkey="$without_valkey valkey-server"
 expect 77 "$without_valkey" ID=debian VERSION_ID=12
