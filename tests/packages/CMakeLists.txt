@@ -10,5 +10,6 @@ add_test(NAME packages_parent COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/parent_test.sh
 add_test(NAME packages_line_ends COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/line_ends_test.sh)
 get_property(tests DIRECTORY PROPERTY TESTS)
 set_tests_properties(${tests} PROPERTIES LABELS consumer TIMEOUT 300)
+set_tests_properties(packages_systems PROPERTIES ENVIRONMENT "CMAKE_GENERATOR=${CMAKE_GENERATOR}")
 set_tests_properties(packages_progress packages_dependencies packages_lookup packages_embed
   packages_parent packages_line_ends PROPERTIES SKIP_RETURN_CODE 77)
