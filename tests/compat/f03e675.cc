@@ -9,11 +9,13 @@
 
 // The manager's destructor waits for a call that a callback makes during the shutdown.
 int main() {
+  const char* const nodes = std::getenv("REDLOCK_NODES");
+  CHECK(nodes != nullptr);
   std::atomic<int> refusals = 0;
-  lock_manager holder({.nodes = parse_nodes(std::getenv("REDLOCK_NODES")), .node_timeout = 10s});
+  lock_manager holder({.nodes = parse_nodes(nodes), .node_timeout = 10s});
   const lease held = holder.acquire("job", {.ttl = 60s, .wait = 30s}).value();
   {
-    lock_manager locks({.nodes = parse_nodes(std::getenv("REDLOCK_NODES"))});
+    lock_manager locks({.nodes = parse_nodes(nodes)});
     const auto count = [&](const result<lease>& r) noexcept {
       if (!r && r.error() == errc::shut_down) ++refusals;
     };

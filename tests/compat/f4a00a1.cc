@@ -13,8 +13,11 @@ int main() {
       endpoint("redis://a:1?ttl_limit=10s");
   CHECK(host == "a" && port == 1 && limit == 10s && guard && !sentinel_tls);
 
+  const char* const nodes = std::getenv("REDLOCK_NODES");
+  CHECK(nodes != nullptr);
+
   // A release that finds the keys of a valid lease gone raises the warning lost_keys.
-  lock_manager locks({.nodes = parse_nodes(std::getenv("REDLOCK_NODES")), .node_timeout = 10s});
+  lock_manager locks({.nodes = parse_nodes(nodes), .node_timeout = 10s});
   const auto has_warning = [](const node_status& n) {
     return std::ranges::count(n.warnings, "lost_keys", &node_warning::code) > 0;
   };
