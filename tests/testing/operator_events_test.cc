@@ -1,5 +1,6 @@
 // What events and metrics tell an operator about guards, long waits, max_hold and elections.
 
+#include <algorithm>
 #include <string>
 #include <vector>
 
