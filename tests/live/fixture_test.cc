@@ -12,6 +12,7 @@
 #include "support/process.h"
 #include "support/proxy.h"
 #include "support/redis_server.h"
+#include "support/sentinel_group.h"
 #include "support/sharding_proxy.h"
 #include "support/signals.h"
 #include "support/temp_dir.h"
@@ -233,6 +234,14 @@ TEST(a_sharding_proxy, can_reject_scripts_with_keys_of_different_slots) {
   EXPECT_EQ(c.ask({"EVAL", "return'ran'", "2", "foo", "bar"}), "-ERR no");
   EXPECT_EQ(c.ask({"EVAL", "return'ran'", "2", "foo", "{foo}bar"}), "$3");
   EXPECT_EQ(c.read_until(), "ran");
+}
+
+// A single Sentinel has no peer's hello to wait for, which otherwise takes two seconds.
+TEST(a_single_sentinel, can_fail_over_as_soon_as_it_has_discovered_its_group) {
+  sentinel_group group({.sentinels = 1});
+  group.await_discovery();
+  EXPECT_EQ(group.sentinels()[0]->command({"SENTINEL", "FAILOVER", sentinel_group::name}).text,
+            "OK");
 }
 
 TEST(send_signal, reaches_only_a_child_that_has_not_been_reaped) {

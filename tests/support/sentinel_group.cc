@@ -10,13 +10,24 @@
 namespace redlock::live {
 namespace {
 
-// One field of SENTINEL MASTER.
-std::string group_field(const member& sentinel, const std::string& field) {
-  const reply all = sentinel->require({"SENTINEL", "MASTER", sentinel_group::name});
-  for (std::size_t i = 0; i + 1 < all.items.size(); i += 2) {
-    if (all.items[i].text == field) return all.items[i + 1].text;
+std::string field_of(const reply& row, const std::string& field) {
+  for (std::size_t i = 0; i + 1 < row.items.size(); i += 2) {
+    if (row.items[i].text == field) return row.items[i + 1].text;
   }
   return {};
+}
+
+// One field of SENTINEL MASTER.
+std::string group_field(const member& sentinel, const std::string& field) {
+  return field_of(sentinel->require({"SENTINEL", "MASTER", sentinel_group::name}), field);
+}
+
+// A Sentinel lists a replica when the master names it, but connects to it only on a later tick.
+std::size_t reached_replicas(const member& sentinel) {
+  const reply rows = sentinel->require({"SENTINEL", "REPLICAS", sentinel_group::name});
+  return static_cast<std::size_t>(std::ranges::count_if(rows.items, [](const reply& row) {
+    return field_of(row, "flags") == "slave" && !field_of(row, "runid").empty();
+  }));
 }
 
 }  // namespace
@@ -63,7 +74,7 @@ void sentinel_group::monitor(const member& sentinel) const {
 void sentinel_group::await_discovery() const {
   for (const member& sentinel : sentinels_) {
     const bool knows_all = eventually([&] {
-      return group_field(sentinel, "num-slaves") == std::to_string(options_.replicas) &&
+      return reached_replicas(sentinel) == options_.replicas &&
              group_field(sentinel, "num-other-sentinels") == std::to_string(options_.sentinels - 1);
     });
     if (!knows_all) throw std::runtime_error("a Sentinel does not discover its group");

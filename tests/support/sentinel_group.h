@@ -35,7 +35,7 @@ class sentinel_group {
   // Ends the wait of a new deployment: see backdate_markers().
   void skip_guard();
 
-  // Waits until each Sentinel knows the others and the replicas, which a failover needs.
+  // Waits until each Sentinel knows the others and has reached the replicas, as a failover needs.
   void await_discovery() const;
 
   // From now on, the running Sentinels replace a master that is silent for a second. Until then

@@ -19,7 +19,8 @@ TEST(doctor, checks_the_replicas_of_a_sentinel_group) {
   const auto use = [&](const std::string& file) {
     replica->require({"CONFIG", "SET", "tls-cert-file", file, "tls-key-file", file});
   };
-  EXPECT_FALSE(doctor().says("replica"));
+  const outcome healthy = doctor();
+  EXPECT_FALSE(healthy.says("replica")) << healthy.text;
 
   replica->configure("maxmemory-policy", "allkeys-lru");
   EXPECT_TRUE(doctor().is(1, {"replica_eviction", replica.address()}));
