@@ -136,15 +136,18 @@ it_counts_no_vote_for_a_node_that_denies_scripts() {
   expect_line "$scratch/exits.out" ': grants no lock: NOPERM .*eval'
 }
 
-# The limit at which only the sockets fail depends on the build, so this tries each.
+# The limit at which only the sockets fail depends on the build, so this tries each. It uses
+# renew, since acquire opens one more descriptor of its own, in a race with the sockets.
 it_blames_no_node_for_a_client_without_descriptors() {
   if grep -q libubsan "$redlock"; then skip "the checks of UBSan need descriptors"; fi
-  local limit
+  local limit token
+  answers 0 "$redlock" acquire --ttl 1m r
+  token=$(cat "$scratch/exits.out")
   for limit in {8..24}; do
-    (ulimit -n "$limit" && exec "$redlock" acquire "r$limit") >>"$scratch/acquire" 2>&1 || true
+    (ulimit -n "$limit" && exec "$redlock" renew r "$token") >>"$scratch/renew" 2>&1 || true
     (ulimit -n "$limit" && exec "$redlock" doctor) >>"$scratch/doctor" 2>&1 || true
   done
-  expect_line "$scratch/acquire" 'cannot connect: Too many open files, so close files in this process'
+  expect_line "$scratch/renew" 'cannot connect: Too many open files, so close files in this process'
   # A finding's fix comes after the lines of the other nodes that share the finding.
   grep -v ' likewise$' "$scratch/doctor" >"$scratch/findings"
   grep -A1 'cannot connect: Too many open files$' "$scratch/findings" | grep -e '->' >"$scratch/fixes" ||
