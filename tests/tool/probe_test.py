@@ -191,8 +191,9 @@ class AFailover(OnASandbox):
         name = re.search(r"sentinel monitor (\S+)", sentinel.settings)[1]
         wait_until(lambda: ask(sentinel.port, "SENTINEL", "FAILOVER", name) == "OK", "it begins")
         promoted[1].order("CLUSTER", "FAILOVER", "TAKEOVER")
-        wait_until(lambda: all(ask(s.port, "ROLE").startswith("master") for s in promoted),
-                   "the replicas are masters")
+        # The Sentinel kills the replica's client connections when it promotes it.
+        wait_until(lambda: all(ask(s.port, "ROLE", check=False).startswith("master")
+                               for s in promoted), "the replicas are masters")
 
         def voters() -> list[int]:
             time.sleep(1)
