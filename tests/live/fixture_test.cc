@@ -5,6 +5,7 @@
 
 #include <csignal>
 #include <filesystem>
+#include <future>
 
 #include "support/bare_connection.h"
 #include "support/eventually.h"
@@ -242,6 +243,55 @@ TEST(a_single_sentinel, can_fail_over_as_soon_as_it_has_discovered_its_group) {
   group.await_discovery();
   EXPECT_EQ(group.sentinels()[0]->command({"SENTINEL", "FAILOVER", sentinel_group::name}).text,
             "OK");
+}
+
+// A Sentinel kills a server's client connections when it changes that server's role.
+TEST(a_monitored_server, answers_a_command_that_its_promotion_interrupts) {
+  sentinel_group group({.sentinels = 1});
+  group.await_discovery();
+  const member& replica = group.servers()[1];
+  auto read = std::async(std::launch::async, [&] {
+    return replica->require({"XREAD", "BLOCK", "0", "STREAMS", "s", "0"});
+  });
+  ASSERT_TRUE(eventually([&] { return replica->info("clients", "blocked_clients") == "1"; }));
+  group.sentinels()[0]->require({"SENTINEL", "FAILOVER", sentinel_group::name});
+  ASSERT_TRUE(eventually([&] { return replica.is_master(); }));
+  replica->require({"XADD", "s", "*", "field", "value"});
+  EXPECT_EQ(read.get().items.at(0).items.at(0).text, "s");
+}
+
+// The kills hit at each step: before a write, during AUTH, and before the reply.
+TEST(a_monitored_server, answers_whenever_its_connections_are_killed) {
+  const member server(member_kind::replicated, {.password = "s3cret"}, /*is_proxied=*/false);
+  auto kills = std::async(std::launch::async, [&] {
+    bare_connection killer(server.port());
+    killer.ask({"AUTH", "s3cret"});
+    int killed = 0;
+    return eventually([&] {
+      for (int i = 0; i < 100; ++i) {
+        if (killer.ask({"CLIENT", "KILL", "TYPE", "normal"}) != ":0") ++killed;
+      }
+      return killed >= 200;
+    });
+  });
+  while (kills.wait_for(0s) != std::future_status::ready) {
+    ASSERT_EQ(server->command({"PING"}).text, "PONG");
+  }
+  EXPECT_TRUE(kills.get());
+}
+
+TEST(a_monitored_server, is_reported_if_it_ends_during_a_command) {
+  const member server(member_kind::replicated, {}, /*is_proxied=*/false);
+  EXPECT_THROW(server->command({"SHUTDOWN", "NOSAVE"}), std::runtime_error);
+}
+
+TEST(a_server, without_sentinels_gets_no_command_twice) {
+  const redis_server server;
+  auto pop = std::async(std::launch::async, [&] { return server.command({"BLPOP", "l", "0"}); });
+  ASSERT_TRUE(eventually([&] { return server.info("clients", "blocked_clients") == "1"; }));
+  server.require({"CLIENT", "KILL", "TYPE", "normal"});
+  server.require({"RPUSH", "l", "item"});
+  EXPECT_THROW(pop.get(), std::runtime_error);
 }
 
 TEST(send_signal, reaches_only_a_child_that_has_not_been_reaped) {

@@ -22,6 +22,7 @@ server_options member::complete(member_kind kind, server_options o) const {
   };
   const bool has_tls = !o.certificate.empty();
   o.is_sentinel = kind == member_kind::sentinel;
+  o.is_monitored = kind == member_kind::replicated;
   set("repl-diskless-sync-delay", "0");
   set("repl-diskless-load", "swapdb");  // leaves no file that a restart would load
   set("repl-backlog-ttl", "0");

@@ -2,8 +2,11 @@
 
 #include <fcntl.h>
 #include <hiredis/hiredis.h>
+#include <poll.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
+#include <cerrno>
 #include <cstdlib>
 #include <fstream>
 #include <memory>
@@ -48,27 +51,44 @@ reply value_of(const redisReply& r) {
   return list;
 }
 
-// Nothing if the connection fails. Leaves no signal behind: the peer is known to be there.
-std::optional<reply> ask(redisContext& context, const std::vector<std::string>& words) {
-  std::vector<const char*> starts;
-  std::vector<std::size_t> sizes;
+// hiredis would raise SIGPIPE on a closed connection. The read that follows reports any failure.
+void send_command(const redisContext& context, const std::vector<std::string>& words) {
+  std::string text = '*' + std::to_string(words.size()) + "\r\n";
   for (const std::string& word : words) {
-    starts.push_back(word.data());
-    sizes.push_back(word.size());
+    text += '$' + std::to_string(word.size()) + "\r\n" + word + "\r\n";
   }
-  const auto count = static_cast<int>(words.size());
-  const reply_ptr r(
-      static_cast<redisReply*>(redisCommandArgv(&context, count, starts.data(), sizes.data())));
-  if (!r) return {};
-  return value_of(*r);
+  for (std::string_view rest = text; !rest.empty();) {
+    const ssize_t sent = ::send(context.fd, rest.data(), rest.size(), MSG_NOSIGNAL);
+    if (sent < 0 && errno != EINTR) return;
+    if (sent > 0) rest.remove_prefix(static_cast<std::size_t>(sent));
+  }
 }
 
-context_ptr connect(const std::string& socket_path, const std::string& password) {
-  context_ptr context(redisConnectUnixWithTimeout(socket_path.c_str(), answer_limit));
-  if (!context || context->err != 0) return nullptr;
+// Nothing if the connection fails.
+std::optional<reply> ask(redisContext& context, const std::vector<std::string>& words) {
+  send_command(context, words);
+  void* got = nullptr;
+  if (redisGetReply(&context, &got) != REDIS_OK) return {};
+  return value_of(*reply_ptr(static_cast<redisReply*>(got)));
+}
+
+struct exchange {
+  std::optional<reply> answer = {};
+  std::string failure = {};  // if there is no answer
+  bool was_closed = false;   // True if the server closed the connection before it answered.
+};
+
+exchange connect_and_ask(const std::string& socket_path, const std::string& password,
+                         const std::vector<std::string>& words) {
+  const context_ptr context(redisConnectUnixWithTimeout(socket_path.c_str(), answer_limit));
+  if (!context || context->err != 0) return {.failure = "cannot connect"};
   redisSetTimeout(context.get(), answer_limit);
-  if (!password.empty() && !ask(*context, {"AUTH", password})) return nullptr;
-  return context;
+  if (password.empty() || ask(*context, {"AUTH", password})) {
+    if (std::optional<reply> answer = ask(*context, words)) return {.answer = std::move(answer)};
+  }
+  pollfd end{context->fd, 0, 0};
+  return {.failure = context->errstr,
+          .was_closed = ::poll(&end, 1, 0) == 1 && (end.revents & POLLHUP) != 0};
 }
 
 // One aligned word, which the page cache shares with those who have mapped it.
@@ -197,9 +217,8 @@ redis_server::outcome redis_server::await(const std::string& answer) {
   bool ready = false;
   static_cast<void>(eventually([&] {
     if (process_->ended()) return true;
-    const context_ptr context = connect(socket_path(), options_.password);
-    if (!context) return false;
-    const std::optional<reply> pong = ask(*context, {"PING"});
+    const std::optional<reply> pong =
+        connect_and_ask(socket_path(), options_.password, {"PING"}).answer;
     ready = pong && pong->text.starts_with(answer);
     return ready;
   }));
@@ -262,17 +281,7 @@ reply redis_server::require(const std::vector<std::string>& words) const {
 }
 
 std::string redis_server::info(const std::string& section, const std::string& field) const {
-  // A Sentinel kills a server's client connections when it changes that server's role.
-  constexpr int tries_max = 3;
-  std::string all;
-  for (int tries = 1;; ++tries) {
-    try {
-      all = command({"INFO", section}).text;
-      break;
-    } catch (const std::runtime_error&) {
-      if (tries == tries_max) throw;
-    }
-  }
+  const std::string all = command({"INFO", section}).text;
   const std::size_t line = all.find('\n' + field + ':');
   if (line == std::string::npos) return {};
   const std::size_t value = line + field.size() + 2;
@@ -284,14 +293,15 @@ void redis_server::step_clock(std::chrono::nanoseconds by) {
 }
 
 reply redis_server::command(const std::vector<std::string>& words) const {
-  const context_ptr context = connect(socket_path(), options_.password);
-  std::optional<reply> r;
-  if (context) r = ask(*context, words);
-  if (!r) {
-    const std::string why = context ? context->errstr : "cannot connect";
-    throw std::runtime_error(name() + " does not answer " + words.front() + ": " + why);
+  exchange last;
+  static_cast<void>(eventually([&] {
+    last = connect_and_ask(socket_path(), options_.password, words);
+    return !(last.was_closed && options_.is_monitored);
+  }));
+  if (!last.answer) {
+    throw std::runtime_error(name() + " does not answer " + words.front() + ": " + last.failure);
   }
-  return std::move(*r);
+  return std::move(*last.answer);
 }
 
 }  // namespace redlock::live

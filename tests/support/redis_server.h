@@ -41,6 +41,7 @@ struct server_options {
   std::string certificate = {};  // with its key: then it speaks TLS as well, on a port of its own
   std::string authority = {};    // the certificate of whoever signed that, and those of clients
   bool is_sentinel = false;      // runs as a Sentinel, which keeps its state across restarts
+  bool is_monitored = false;     // by Sentinels: see command()
 };
 
 // A server process on 127.0.0.1, ::1 (where there is one) and a unix socket, that keeps nothing on
@@ -88,6 +89,8 @@ class redis_server {
   void step_clock(std::chrono::nanoseconds by);
 
   // Asks it, on a connection of its own. Throws std::runtime_error if it does not answer.
+  // A Sentinel kills a server's client connections when it changes that server's role. A monitored
+  // server is then asked on a new connection, so it may execute the command twice.
   reply command(const std::vector<std::string>& words) const;
 
   // Like command(), but also throws if the reply is an error.
