@@ -18,7 +18,8 @@ compat_test(tool released bash ${here}/tool_test.sh $<TARGET_FILE:redlock_tool>)
 compat_test(journal released ${CMAKE_COMMAND} -E env LD_LIBRARY_PATH=$<TARGET_FILE_DIR:redlock_c>
   ${PROJECT_SOURCE_DIR}/tests/consumer/with_masters ${here}/journal_test.py)
 find_program(REDLOCK_CLANG NAMES clang++ clang++-19 clang++-14)
-foreach(release bd41aff 20a68ef afa8315 3927951 a456dec f56e2e4 e9b1094 82aeec5 f03e675 f4a00a1)
+foreach(release bd41aff 20a68ef afa8315 3927951 a456dec f56e2e4 e9b1094 82aeec5 f03e675 f4a00a1
+    5198323)
   add_executable(compat_${release} ${release}.cc)
   target_compile_options(compat_${release} PRIVATE -O0)
   target_link_libraries(compat_${release} PRIVATE redlock::prometheus redlock_flags)
@@ -33,7 +34,7 @@ foreach(release bd41aff 20a68ef afa8315 3927951 a456dec f56e2e4 e9b1094 82aeec5 
     set_tests_properties(compat_${release}_clang PROPERTIES SKIP_REGULAR_EXPRESSION SKIPPED)
   endif()
 endforeach()
-foreach(release afa8315 3927951 a456dec f56e2e4 e9b1094 82aeec5 f03e675 f4a00a1)
+foreach(release afa8315 3927951 a456dec f56e2e4 e9b1094 82aeec5 f03e675 f4a00a1 5198323)
   target_link_libraries(compat_${release} PRIVATE redlock::testing)
 endforeach()
 target_link_libraries(compat_e9b1094 PRIVATE $<$<BOOL:${BUILD_SHARED_LIBS}>:redlock::c>)

@@ -19,6 +19,7 @@ with_labels=$REDLOCK_RELEASES/e9b1094/bin/redlock
 with_python=$REDLOCK_RELEASES/82aeec5/bin/redlock
 with_mutex=$REDLOCK_RELEASES/f03e675/bin/redlock
 with_patience=$REDLOCK_RELEASES/f4a00a1/bin/redlock
+with_probe=$REDLOCK_RELEASES/5198323/bin/redlock
 
 # The arguments of `run` for each lock kind, separated by commas. Each includes the resource r.
 kinds_of() {  # TOOL
@@ -69,6 +70,8 @@ it_excludes_f03e675() { expect_exclusion "$current" "$with_mutex"; }
 it_is_excluded_by_f03e675() { expect_exclusion "$with_mutex" "$current"; }
 it_excludes_f4a00a1() { expect_exclusion "$current" "$with_patience"; }
 it_is_excluded_by_f4a00a1() { expect_exclusion "$with_patience" "$current"; }
+it_excludes_5198323() { expect_exclusion "$current" "$with_probe"; }
+it_is_excluded_by_5198323() { expect_exclusion "$with_probe" "$current"; }
 
 pass_token() {  # FROM TO
   local token
@@ -84,7 +87,7 @@ pass_token() {  # FROM TO
 it_exchanges_tokens() {
   local released
   for released in "$plain_only" "$all_kinds" "$batching" "$with_failover" "$with_warnings" \
-    "$with_help" "$with_labels" "$with_python" "$with_mutex" "$with_patience"; do
+    "$with_help" "$with_labels" "$with_python" "$with_mutex" "$with_patience" "$with_probe"; do
     pass_token "$released" "$current"
     pass_token "$current" "$released"
   done
@@ -101,7 +104,7 @@ it_continues_the_fences_of_a_release() {
     for tool in "$all_kinds" "$current" "$batching" "$current" "$with_failover" "$current" \
       "$with_warnings" "$current" "$with_help" "$current" "$with_labels" "$current" \
       "$with_python" "$current" "$with_mutex" "$current" "$with_patience" "$current" \
-      "$all_kinds"; do
+      "$with_probe" "$current" "$all_kinds"; do
       "$tool" run --wait 30s --fence "$kind" r -- printenv REDLOCK_FENCE >>"$scratch/fences"
     done
   done
@@ -122,7 +125,8 @@ serve_one_at_a_time() {  # TOOL...
 # bd41aff keeps its queue as a sorted set under the key where later versions keep a list.
 it_serves_waiters_of_all_versions_one_at_a_time() {
   serve_one_at_a_time "$plain_only" "$all_kinds" "$batching" "$with_failover" "$with_warnings" \
-    "$with_help" "$with_labels" "$with_python" "$with_mutex" "$with_patience" "$current"
+    "$with_help" "$with_labels" "$with_python" "$with_mutex" "$with_patience" "$with_probe" \
+    "$current"
 }
 
 # Stored format 4: both versions must agree on the ownership markers, and on a cluster's lanes.
@@ -163,6 +167,8 @@ it_shares_a_sentinel_group_with_f03e675() { on_deployment f03e675 --sentinel; }
 it_shares_a_cluster_with_f03e675() { on_deployment f03e675 --cluster; }
 it_shares_a_sentinel_group_with_f4a00a1() { on_deployment f4a00a1 --sentinel; }
 it_shares_a_cluster_with_f4a00a1() { on_deployment f4a00a1 --cluster; }
+it_shares_a_sentinel_group_with_5198323() { on_deployment 5198323 --sentinel; }
+it_shares_a_cluster_with_5198323() { on_deployment 5198323 --cluster; }
 
 has_queue() { [ "$(redis-cli -p "$1" EXISTS redlock-queue:redlock:r)" = 1 ]; }
 

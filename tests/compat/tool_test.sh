@@ -350,4 +350,23 @@ it_keeps_the_interface_of_f4a00a1() {
   expect_line "$scratch/exits.out" '"finding": *"guard_off"'
 }
 
+it_keeps_the_interface_of_5198323() {
+  local name
+  expect_flags nodes prometheus
+  gives 0 nodes --prometheus --node-timeout 10s --connect-timeout 10s
+  for name in quorum voters probe_timestamp_seconds; do
+    expect_line "$scratch/exits.out" "^redlock_$name [0-9]+\$"
+  done
+  for name in up votes memory_used_bytes memory_limit_bytes; do
+    expect_line "$scratch/exits.out" "^redlock_node_${name}[{]node=\"127.0.0.1:[0-9]+\"[}] [0-9]+\$"
+  done
+  for name in {node,client}_certificate_{expiry,start}_timestamp_seconds; do
+    expect_line "$scratch/exits.out" "^# TYPE redlock_$name gauge\$"
+  done
+  gives 0 nodes --prometheus --node "unix:$scratch/missing"
+  gives 64 nodes --prometheus --json
+  REDLOCK_NODES=${REDLOCK_NODES//durable=1/durable=1\&fence_retention=1h} \
+    gives 0 run --wait 30s --fence r -- true
+}
+
 main "$1" "${2-}" "$1" sandbox -n 3 --
