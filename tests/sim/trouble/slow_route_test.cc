@@ -21,6 +21,15 @@ void drain(default_world& world) {
   world.heal();
 }
 
+// New connections to the server get another proxy, and the open ones keep their delay.
+void set_lag_of_new_connections(default_world& world, server& s, ns lag) {
+  for (const path& p : world.machines[0].paths) {
+    if (&p.to != &s) continue;
+    for (const auto& one : p.links) one->set_lag(s.lag - lag);
+  }
+  s.lag = lag;
+}
+
 void expect_first_connections(const lock_manager& locks) {
   for (const node_status& n : locks.nodes()) EXPECT_EQ(n.connects, 1U) << n.node;
 }
@@ -46,6 +55,38 @@ TEST_P(a_slow_route, is_left_by_a_waiter_whose_attempts_keep_it_from_falling_sil
     set_lag(world, lag);
     world.run.at(world.run.now() + 20'000 * ms, [&] { drain(world); });
     EXPECT_EQ(outcome_of(locks.acquire(lock_keys[0], {.wait = 65s})), "ok") << lag;
+  }
+}
+
+TEST_P(a_slow_route, is_not_left_for_a_slower_one) {
+  for (std::uint64_t seed = 1; seed <= 3; ++seed) {
+    default_world world(GetParam(), seed);
+    lock_manager& locks = world.add_client(/*uses_tls=*/false, {.connect_timeout = 10s});
+    const lease held = locks.acquire(lock_keys[0]).value();
+    for (const ns lag : {400 * ms, 800 * ms, 1'200 * ms}) {
+      set_lag(world, lag);
+      world.pass(2'000 * ms);
+    }
+    for (server& s : world.nodes.servers()) set_lag_of_new_connections(world, s, 5'500 * ms);
+    world.pass(120'000 * ms);
+    EXPECT_TRUE(held.held()) << seed;
+  }
+}
+
+// The next poll becomes overdue before such a probe has logged in, and that ends the probe.
+TEST(a_probe_of_a_sentinel, does_not_move_to_a_slower_route) {
+  for (const ns lag : {1'550 * ms, 2'000 * ms, 2'500 * ms}) {
+    default_world world(deployment_kind::one_group);
+    lock_manager& locks = world.add_client(/*uses_tls=*/false, {.connect_timeout = 10s});
+    const lease held = locks.acquire(lock_keys[0]).value();
+    const auto is_sentinel = [&](const server& s) { return world.nodes.set_of(s)->is_sentinel(s); };
+    for (server& s : world.nodes.servers()) s.lag = is_sentinel(s) ? lag : 0;
+    world.pass(5'000 * ms);
+    for (server& s : world.nodes.servers()) {
+      if (is_sentinel(s)) set_lag_of_new_connections(world, s, 5'500 * ms);
+    }
+    world.pass(120'000 * ms);
+    EXPECT_TRUE(held.held()) << lag;
   }
 }
 
@@ -128,6 +169,26 @@ TEST_F(a_probe, drops_no_renewal) {
   EXPECT_GT(world_.connections(), before);
   expect_first_connections(locks_);
   EXPECT_TRUE(std::ranges::all_of(leases, &lease::held));
+}
+
+// These are the tool's timeouts. Without INFO, each new connection starts a guard (D3).
+TEST(an_equally_slow_probe, starts_no_guard_on_an_unverified_node) {
+  default_world world(deployment_kind::standalone);
+  lock_manager& locks =
+      world.add_client(/*uses_tls=*/false, {.node_timeout = 1s, .connect_timeout = 3s});
+  for (path& p : world.machines[0].paths) p.user.may_use_info = false;
+  world.cut();
+  world.pass(70'000 * ms);
+  // The requests keep the connection from falling silent, which would end each probe.
+  for (ns lag = 100 * ms; lag < 20'000 * ms; lag += 100 * ms) {
+    set_lag(world, std::min<ns>(lag, 1'500 * ms));
+    locks.acquire_async(std::to_string(lag) + '/' + std::string(lock_keys[0]))
+        .then([](const result<lease>&) {});
+    world.pass(300 * ms);
+  }
+  world.heal();
+  world.pass(3'000 * ms);
+  EXPECT_EQ(outcome_of(locks.acquire(lock_keys[0])), "ok");
 }
 
 // Returns how many of eight leases with the default TTL are lost in five minutes of such delays.
