@@ -15,7 +15,7 @@ from signal import SIGCONT, SIGSTOP
 from servers import SLOTS, running
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "tests/support"))
-from live import ask, free_port, wait_until
+from live import ask, cluster_settings, free_port, wait_until
 
 TOPOLOGIES = ("standalone", "sentinel", "cluster")
 # A server with a share of a core gets that share of each period, as under a container's limit.
@@ -110,7 +110,7 @@ class Server:
 
 def start_cluster(stack: contextlib.ExitStack, keys: Path | None) -> Server:
     buses = [free_port() for _ in range(3)]
-    shards = [Server(stack, keys, ["cluster-enabled yes", f"cluster-port {bus}"]) for bus in buses]
+    shards = [Server(stack, keys, [*cluster_settings(), f"cluster-port {bus}"]) for bus in buses]
     for i, shard in enumerate(shards):
         slots = SLOTS * i // 3, SLOTS * (i + 1) // 3 - 1
         ask(shard.plain_port, "CLUSTER", "SET-CONFIG-EPOCH", str(i + 1))

@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "tests/support"))
-from live import ask, free_port
+from live import ask, cluster_settings, free_port
 
 SLOTS = 16384
 
@@ -46,7 +46,8 @@ def start_master(
         command = [*prefix, "redis-server", "--bind", "127.0.0.1", "--port", str(port), "--hz", "1"]
         command += ["--unixsocket", f"{work}/socket", "--dir", work, "--save", ""]
         if in_cluster:
-            command += ["--cluster-enabled", "yes", "--cluster-port", str(free_port())]
+            for line in (*cluster_settings(), f"cluster-port {free_port()}"):
+                command += f"--{line}".split()
         server = stack.enter_context(running([*command, "--logfile", "/dev/null"]))
         while server.poll() is None and time.monotonic() < deadline:
             if control.connect_ex(f"{work}/socket") == 0:

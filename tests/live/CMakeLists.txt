@@ -22,6 +22,13 @@ redlock_tests(live_tests SUBJECTS ${subjects} LABEL live
   LINK short_guards live_fixture redlock::prometheus PkgConfig::hiredis PkgConfig::libuv)
 add_dependencies(live_tests live_actor live_candidate)
 
+find_program(REDLOCK_REAL_SERVER NAMES redis-server valkey-server)
+add_test(NAME live_protected_bus COMMAND ${CMAKE_COMMAND} -E env
+  REDLOCK_TEST_SERVER=${PROJECT_SOURCE_DIR}/tests/support/protected_bus_server
+  REDLOCK_REAL_SERVER=${REDLOCK_REAL_SERVER} $<TARGET_FILE:live_tests>
+  --gtest_filter=shards_of_a_cluster.*)
+set_tests_properties(live_protected_bus PROPERTIES LABELS live TIMEOUT 600)
+
 enable_language(C)
 set(c_examples ${PROJECT_SOURCE_DIR}/docs/examples/c)
 foreach(name journal leader)

@@ -4,12 +4,19 @@ import socket
 import subprocess
 import time
 from collections.abc import Callable
+from pathlib import Path
 
 
 def free_port() -> int:
     """Returns a port that is free now. Another process may take it before the caller does."""
     with socket.create_server(("127.0.0.1", 0)) as listener:
         return int(listener.getsockname()[1])
+
+
+def cluster_settings() -> list[str]:
+    """Returns the configuration lines that make redis-server a cluster node."""
+    of_bus = subprocess.check_output([Path(__file__).with_name("cluster_bus_setting")], text=True)
+    return ["cluster-enabled yes", *of_bus.splitlines()]
 
 
 def wait_until(condition: Callable[[], object], what: str, seconds: float = 100) -> None:

@@ -124,7 +124,12 @@ redis_server::redis_server(server_options o) : options_(std::move(o)) {
     try {
       start();
       return;
-    } catch (const std::runtime_error&) {
+    } catch (const std::runtime_error& why) {
+      // Redis 8.12 needs this for a cluster without TLS, and older servers reject it.
+      const std::string protection = "cluster-bus-port-protected-mode";
+      if (std::string_view(why.what()).find(protection) != std::string_view::npos) {
+        options_.arguments.insert(options_.arguments.end(), {"--" + protection, "no"});
+      }
       // Someone who is no live test may have taken the port since we looked.
       if (i == start_tries) throw;
       port_ = reserved_port();

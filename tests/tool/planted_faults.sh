@@ -49,7 +49,8 @@ trap 'signal_jobs TERM' EXIT
   ask 4 REPLICAOF 127.0.0.1 1  # a master with this replica would have a fault too
   ask 7 ACL SETUSER locker on '>secret' '~redlock:*' '+@all' -pexpire -time -rpush
 } >/dev/null
-restart 5 'cluster-enabled yes'
+restart 5 "cluster-enabled yes
+$("$(dirname "$0")/../support/cluster_bus_setting" "$(command -v redis-server || command -v valkey-server)")"
 offset=$REDLOCK_SANDBOX/6/offset
 printf '\000\352\126\372\000\000\000\000' >"$offset"  # 4.2 s, in nanoseconds
 restart 6 '' LD_PRELOAD="$REDLOCK_CLOCK_SHIM" REDLOCK_CLOCK_OFFSET="$offset"

@@ -174,6 +174,15 @@ END
   contains "$scratch/err" "needs Redis 7.0" || fail "said: $(cat "$scratch/err")"
 }
 
+it_starts_a_cluster_whose_server_protects_the_bus() {
+  local real
+  real=$(command -v redis-server || command -v valkey-server)
+  mkdir "$scratch/bin"
+  ln -s "$here/../support/protected_bus_server" "$scratch/bin/redis-server"
+  expect 0 env PATH="$scratch/bin:$PATH" REDLOCK_REAL_SERVER="$real" \
+    "$redlock" sandbox --cluster -n 1 -- redlock run --wait 30s job -- true
+}
+
 it_refuses_a_wrong_command_line() {
   local count
   for count in 0 32 -1 1.5 x ''; do expect 64 "$redlock" sandbox "-n$count" -- true; done

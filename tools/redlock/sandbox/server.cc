@@ -53,6 +53,11 @@ std::string configuration(const std::filesystem::path& directory, std::uint16_t 
       port, quoted(directory.native()), quoted((directory / "pid").native()));
 }
 
+std::string read_file(const std::filesystem::path& path) {
+  std::ifstream file(path);
+  return {std::istreambuf_iterator<char>(file), {}};
+}
+
 void write_file(const std::filesystem::path& path, const std::string& text) {
   std::ofstream file(path);
   file << text << std::flush;
@@ -91,7 +96,16 @@ void server::start() {
                {.own = belonging::session, .death_signal = SIGKILL, .output = log().native()});
 }
 
-void server::start_elsewhere() { start(); }
+void server::start_elsewhere() {
+  // Redis 8.12 refuses a bus without TLS unless it has this setting, which older servers reject.
+  // The bus listens only on loopback.
+  const std::string protection = "cluster-bus-port-protected-mode";
+  if (role_.settings.find(protection) == std::string::npos &&
+      read_file(log()).find(protection) != std::string::npos) {
+    role_.settings += protection + " no\n";
+  }
+  start();
+}
 
 bool server::is_ready() const { return is_running() && answers(port_, pid_); }
 
@@ -114,8 +128,7 @@ void server::notice_end() noexcept {
 std::string server::address() const { return fmt::format("127.0.0.1:{}", port_); }
 
 std::string server::last_words() const {
-  std::ifstream file(log());
-  std::string text(std::istreambuf_iterator<char>(file), {});
+  std::string text = read_file(log());
   if (text.size() > last_words_bytes) {
     text.erase(0, text.size() - last_words_bytes);
     text.erase(0, text.find('\n') + 1);

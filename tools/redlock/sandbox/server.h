@@ -36,7 +36,8 @@ class server {
   server& operator=(const server&) = delete;
   ~server();  // kills it and waits for its end
 
-  // Starts it again on another port. REQUIRES: !is_running().
+  // Starts it again on another port, and with a setting that it has asked for.
+  // REQUIRES: !is_running().
   void start_elsewhere();
 
   // Whether it is up and answers on its port.
