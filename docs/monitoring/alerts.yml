@@ -138,11 +138,14 @@ groups:
             {{ or $labels.app_kubernetes_io_name $labels.app $labels.service $labels.job }}
           action: "Run `redlock nodes` to see the cause."
 
-      # A one-minute guard after a restart is normal.
+      # A one-minute guard after a restart is normal. If a master's clock is behind, the probe may
+      # guard the healthy ones instead, so it leaves that case to RedlockClockOffset.
       - alert: RedlockNodeGuarded
         expr: >-
           count by (job, namespace, service, app, app_kubernetes_io_name, node) (label_replace(
-          redlock_node_up == 1 and redlock_node_votes == 0, "node", "$1", "exported_node", "(.+)"))
+          redlock_node_up == 1 and redlock_node_votes == 0
+          unless on (job, instance) redlock_node_clock_offset_seconds < -1,
+          "node", "$1", "exported_node", "(.+)"))
         for: 2m
         labels: {severity: warning}
         annotations:
@@ -152,6 +155,7 @@ groups:
             restarted: check for a crash loop. promoted: check for repeated failovers.
             unverified: allow INFO. clock stepped: run chrony with maxslewrate 3000, and step a
             clock only while its server is stopped, as docs/procedures.md describes.
+            `redlock doctor` shows which clock is wrong; it may be another master's.
 
       - alert: RedlockNodeUnsafe
         expr: >-
@@ -208,6 +212,18 @@ groups:
         annotations:
           summary: "{{ $labels.node }} uses {{ $value | humanizePercentage }} of its memory"
           action: "Free memory or raise maxmemory, but keep noeviction. Do not restart or flush it."
+
+      - alert: RedlockClockOffset
+        expr: >-
+          max by (job, namespace, service, app, app_kubernetes_io_name, node) (label_replace(
+          abs(redlock_node_clock_offset_seconds) > 1, "node", "$1", "exported_node", "(.+)"))
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.node }} has a clock that is {{ $value | humanizeDuration }} off"
+          action: >-
+            Compare `chronyc tracking` on all masters and on the probe's machine. Step a clock only
+            while its server is stopped, as docs/procedures.md describes.
 
       # The range also covers a file or a node_exporter that has disappeared, for a day.
       - alert: RedlockProbeStopped

@@ -253,6 +253,27 @@ tests:
           - {labels: '{alertname="RedlockCertificateExpires",instance="a"}', value: 1}
           - {labels: '{alertname="RedlockCertificateExpires",instance="c"}', value: 1}
 
+  # The probe guards n1, because the clock of n2 is behind. n3 is ahead, and n4 has one slow sample.
+  # The probe of another site still reports its own guarded master.
+  - interval: 30s
+    input_series:
+      - {series: 'redlock_node_up{job="app",instance="a",node="n1"}', values: '1x20'}
+      - {series: 'redlock_node_votes{job="app",instance="a",node="n1"}', values: '0x20'}
+      - {series: 'redlock_node_clock_offset_seconds{job="app",instance="a",node="n1"}', values: '0.9x20'}
+      - {series: 'redlock_node_clock_offset_seconds{job="app",instance="a",node="n2"}', values: '-5+0x20'}
+      - {series: 'redlock_node_clock_offset_seconds{job="app",instance="a",node="n3"}', values: '1.1x20'}
+      - {series: 'redlock_node_clock_offset_seconds{job="app",instance="a",node="n4"}', values: '0x9 2 0x9'}
+      - {series: 'redlock_node_up{job="app",instance="b",node="n5"}', values: '1x20'}
+      - {series: 'redlock_node_votes{job="app",instance="b",node="n5"}', values: '0x20'}
+      - {series: 'redlock_node_clock_offset_seconds{job="app",instance="b",node="n5"}', values: '0x20'}
+    promql_expr_test:
+      - expr: count by (alertname, node) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples:
+          - {labels: '{alertname="RedlockClockOffset",node="n2"}', value: 1}
+          - {labels: '{alertname="RedlockClockOffset",node="n3"}', value: 1}
+          - {labels: '{alertname="RedlockNodeGuarded",node="n5"}', value: 1}
+
   # Two probes see n1 at 80 %. n2 has only a brief peak, and n3 hides its limit.
   - interval: 30s
     input_series:

@@ -10,7 +10,7 @@ redlock_test(diagnosis_test
   SOURCES diagnosis_test.cc deployment_diagnosis_test.cc list_change_test.cc remedies_test.cc
     headroom_test.cc running_clients_test.cc vote_map_test.cc
     ${tool}/diagnostics/deployment_diagnosis.cc ${tool}/diagnostics/diagnosis.cc
-    ${tool}/diagnostics/headroom.cc
+    ${tool}/diagnostics/clock_offset.cc ${tool}/diagnostics/headroom.cc
     ${tool}/diagnostics/list_change.cc ${tool}/diagnostics/remedies.cc
     ${tool}/diagnostics/running_clients.cc ${tool}/diagnostics/vote_map.cc ${tool}/output/text.cc
   LINK redlock::redlock fmt::fmt LABEL ${unit_unless_sanitized})
@@ -56,7 +56,7 @@ if(REDLOCK_TLS)
   endforeach()
 endif()
 # The stage `monitoring` adds the slow tests: Sentinel, Cluster and their failovers.
-set(probes EachTopology.test_independent_masters AMaster)
+set(probes EachTopology.test_independent_masters AMaster AWrongClock.test_behind)
 if(REDLOCK_TLS)
   list(APPEND probes Tls)
 endif()

@@ -191,6 +191,25 @@ TEST(a_diagnosis, compares_few_clocks_with_that_of_this_machine) {
   EXPECT_EQ(names(two), (strings{"unsafe clock n0", "weak count"}));
 }
 
+TEST(a_diagnosis, lets_this_machine_decide_between_two_equal_groups_of_clocks) {
+  for (const auto wrong : {-5s, 5s}) {
+    std::vector<node_report> four = sound(4);
+    four[0].clock_ahead = four[1].clock_ahead = 0s;
+    four[2].clock_ahead = four[3].clock_ahead = wrong;
+    EXPECT_EQ(names(four), (strings{"unsafe clock n2", "unsafe clock n3", "weak count"}));
+  }
+}
+
+// A client that samples the slow clock first guards the others.
+TEST(a_diagnosis, blames_only_the_clock_that_is_behind) {
+  std::vector<node_report> all = sound(3);
+  all[2].clock_ahead = 0s;
+  client_view seen = all_voting(3);
+  seen.nodes[0].no_vote = seen.nodes[1].no_vote = no_vote_reason::clock_stepped;
+  seen.refusal = errc::no_quorum;
+  EXPECT_EQ(names(all, seen), (strings{"unsafe clock n2", "unsafe quorum"}));
+}
+
 TEST(a_diagnosis, counts_nodes_and_machines) {
   EXPECT_EQ(names(sound(4)), strings{"weak count"});
   std::vector<node_report> five = sound(5);

@@ -5,7 +5,9 @@ import json
 import os
 import re
 import select
+import signal
 import socket
+import struct
 import subprocess
 import sys
 import tempfile
@@ -20,6 +22,7 @@ from front import front
 from live import ask, wait_until
 from manual import Server, blocks_of, rules_of, words_of
 from sandboxes import run_sandbox
+from signals import send_signal
 
 TOOL = Path(sys.argv[1]).resolve()
 PATIENT = ("--node-timeout=10s", "--connect-timeout=10s")
@@ -35,7 +38,7 @@ def tool(nodes: str, *words: str) -> subprocess.CompletedProcess[str]:
 def probe(nodes: str, *options: str, timeouts: tuple[str, ...] = PATIENT) -> Gauges:
     done = tool(nodes, "nodes", "--prometheus", *timeouts, *options)
     assert done.returncode == 0, done.stderr
-    samples = re.findall(r"(?m)^redlock_(\w+)(\{.*\})? (\d+)$", done.stdout)
+    samples = re.findall(r"(?m)^redlock_(\w+)(\{.*\})? (-?\d+)(?:\.\d+)?$", done.stdout)
     assert len({sample[:2] for sample in samples}) == len(samples), done.stdout
     gauges: Gauges = {}
     for name, _, value in samples:
@@ -75,6 +78,7 @@ class EachTopology(OnASandbox):
         self.assertEqual((seen["quorum"], seen["voters"]), ([masters // 2 + 1], [masters]))
         self.assertEqual(seen["node_up"] + seen["node_votes"], [1] * 2 * masters)
         self.assertEqual(len(seen["node_memory_used_bytes"]), masters)
+        self.assertEqual(seen["node_clock_offset_seconds"], [0] * masters)
         self.assertEqual([name for name in seen if "certificate" in name], [])
         denied = probe(nodes.replace("secret", "wrong"))
         self.doCleanups()
@@ -106,8 +110,9 @@ class AMaster(OnASandbox):
         server.order("CONFIG", "SET", "maxmemory", "1000")
         full = probe(nodes)
         self.assertEqual((full["voters"], full["node_memory_limit_bytes"]), ([0], [1000]))
-        server.order("ACL", "SETUSER", "locker", "-info")
-        self.assertEqual([name for name in probe(nodes) if "memory" in name], [])
+        server.order("ACL", "SETUSER", "locker", "-info", "-time")
+        self.assertNotRegex(tool(nodes, "nodes", "--prometheus", *PATIENT).stdout,
+                            r"(?m)^redlock_node_(memory|clock)")
 
     def test_its_memory_is_read_without_waiting_for_the_scratch_lock(self) -> None:
         nodes, (server,) = self.start("-n", "1")
@@ -132,6 +137,52 @@ class AMaster(OnASandbox):
             self.assertEqual((done.returncode, done.stdout), (64, ""), option)
         unreadable = probe(nodes.replace(":secret@", ":@"), "--password-file=/nonexistent")
         self.assertEqual(unreadable["voters"], [0])
+
+
+class AWrongClock(OnASandbox):
+    def start_with_wrong_clock(self, seconds: int, *shape: str) -> tuple[str, str]:
+        """Returns the URIs, and the address of the first master, whose clock is off."""
+        nodes, servers = self.start(*shape)
+        for server in servers:  # The restart must cause no failover.
+            server.order("CONFIG", "SET", "cluster-node-timeout", "600000")
+        server = servers[0]
+        server.order("CONFIG", "REWRITE")
+        offset = server.directory / "offset"
+        offset.write_bytes(struct.pack("q", seconds * 10**9))
+        send_signal(server.pid, signal.SIGKILL)
+        wait_until(lambda: not Path(f"/proc/{server.pid}").exists(), "the server has ended")
+        shim = {"LD_PRELOAD": str(TOOL.parents[1] / "tests/fault/libclock_shim.so"),
+                "REDLOCK_CLOCK_OFFSET": str(offset)}
+        process = self.enterContext(subprocess.Popen(
+            ["redis-server", server.configuration], env=os.environ | shim,
+            stdout=subprocess.DEVNULL))
+        self.addCleanup(process.kill)
+        wait_until(lambda: ask(server.port, "PING", check=False) == "PONG", "the server is back")
+        return nodes, f"127.0.0.1:{server.port}"
+
+    def check(self, seconds: int, masters: int, *shape: str) -> None:
+        nodes, wrong = self.start_with_wrong_clock(seconds, "-n", str(masters), *shape)
+        # The order in which a client samples the clocks varies, and decides which nodes it guards.
+        for _ in range(3):
+            page = tool(nodes, "nodes", "--prometheus", *PATIENT).stdout
+            offsets = dict(re.findall(r'clock_offset_seconds\{node="(.*)"\} (\S+)', page))
+            self.assertEqual(len(offsets), masters, page)
+            for node, offset in offsets.items():
+                self.assertAlmostEqual(float(offset), seconds * (node == wrong), delta=1)
+            found = json.loads(tool(nodes, "doctor", "--json", *PATIENT).stdout)
+            self.assertEqual([f["node"] for f in found if f["finding"] == "clock"], [wrong])
+
+    def test_behind(self) -> None:
+        self.check(-5, 3)
+
+    def test_ahead(self) -> None:
+        self.check(5, 3)
+
+    def test_of_a_single_master(self) -> None:
+        self.check(-5, 1)
+
+    def test_behind_in_a_cluster(self) -> None:
+        self.check(-5, 3, "--cluster")
 
 
 class Tls(unittest.TestCase):

@@ -8,6 +8,7 @@
 
 #include "arguments/request.h"
 #include "diagnostics/each_node.h"
+#include "diagnostics/node_reports.h"
 #include "exit_code.h"
 #include "output/probe_text.h"
 #include "output/streams.h"
@@ -29,7 +30,7 @@ class probe_run {
     // These run meanwhile, since the locks of a large, distant cluster can use up the time limit.
     auto reading = std::async(std::launch::async, [&] {
       for_each_server(o, map, [&](std::size_t i, detail::node_connection& to) {
-        read_headroom(map.servers[i].name, to);
+        read_master(map.servers[i].name, to);
       });
     });
     std::vector<node_votes> tried = try_each_node(o, map, node_count(o));
@@ -46,11 +47,12 @@ class probe_run {
   }
 
  private:
-  void read_headroom(const std::string& name, detail::node_connection& to) {
+  void read_master(const std::string& name, detail::node_connection& to) {
     node_report n;
     n.node = name;
     try {
       n.info = fields_of(to.ask({words{"INFO", "memory"}}).front());
+      read_clock(n, to);
     } catch (const std::runtime_error& why) {
       n.error = why.what();
     }

@@ -12,6 +12,7 @@
 #include <string_view>
 #include <utility>
 
+#include "diagnostics/clock_offset.h"
 #include "output/text.h"
 #include "redlock/detail/durability.h"
 #include "redlock/detail/ttl_limits.h"
@@ -21,8 +22,6 @@ namespace {
 
 using std::chrono::nanoseconds;
 
-// As options::max_clock_offset.
-constexpr nanoseconds clocks_apart_max = std::chrono::seconds{1};
 constexpr const char* clock_fix =
     "run chrony with maxslewrate 3000 on all servers and clients; never step the clock of a "
     "running server, but follow \"Correct a server's clock\" in the runbook";
@@ -286,26 +285,25 @@ class diagnosis {
             "; also on its replicas");
   }
 
-  // Beside most others; beside this machine, if these cannot tell who is right.
   void check_clock(const node_report& n) {
-    if (!n.clock_ahead) return;
-    std::vector<nanoseconds> ahead;
-    for (const node_report& other : all_) {
-      if (other.clock_ahead) ahead.push_back(*other.clock_ahead);
-    }
-    const auto [least, most] = std::ranges::minmax(ahead);
-    const bool has_others =
-        ahead.size() > 2 || (ahead.size() == 2 && most - least <= clocks_apart_max);
-    const auto middle = ahead.begin() + static_cast<std::ptrdiff_t>(ahead.size() / 2);
-    std::ranges::nth_element(ahead, middle);
-    const nanoseconds off = *n.clock_ahead - (has_others ? *middle : nanoseconds{0});
-    if (std::chrono::abs(off) <= clocks_apart_max) return;
-    const double seconds = std::chrono::duration<double>(std::chrono::abs(off)).count();
+    const std::optional<clock_offset> off = clock_offset_of(n, all_);
+    if (!off || std::chrono::abs(off->ahead) <= clocks_apart_max) return;
+    const double seconds = std::chrono::duration<double>(std::chrono::abs(off->ahead)).count();
+    const bool is_behind = off->ahead < nanoseconds{0};
     add(severity::unsafe, "clock", n,
-        fmt::format("has a clock that is {:.1f} s {} {}", seconds,
-                    off > nanoseconds{0} ? "ahead of" : "behind",
-                    has_others ? "the others" : "that of this machine"),
+        fmt::format(
+            "has a clock that is {:.1f} s {} {}{}", seconds, is_behind ? "behind" : "ahead of",
+            off->is_from_median ? "the others" : "that of this machine",
+            is_behind && off->is_from_median ? ": new clients may guard those instead" : ""),
         clock_fix);
+  }
+
+  // A client that samples such a clock first takes the right ones for stepped (D4).
+  bool is_any_clock_behind() const {
+    return std::ranges::any_of(all_, [this](const node_report& n) {
+      const std::optional<clock_offset> off = clock_offset_of(n, all_);
+      return off && off->ahead < -clocks_apart_max;
+    });
   }
 
   void check_rights(const node_report& n) {
@@ -412,7 +410,7 @@ class diagnosis {
                        guard_text(guarded_ttl(n)) + " after each connection",
                    "allow a complete INFO");
       case no_vote_reason::clock_stepped:
-        if (has_unsafe(n, "clock")) return;
+        if (has_unsafe(n, "clock") || is_any_clock_behind()) return;
         return add(severity::unsafe, "clock", n, "has a clock that is ahead, and " + left,
                    clock_fix);
     }

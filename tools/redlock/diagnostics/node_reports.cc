@@ -219,16 +219,8 @@ std::string tag_to_try(detail::node_connection& to, const voting_server& server,
 void ask(node_report& n, detail::node_connection& to, const voting_server& server,
          const std::string& key_prefix) {
   to.ask({words{"PING"}});  // so that it is connected when the clock is read
-  const auto asked = system_clock::now();
-  const reply time = to.ask({words{"TIME"}}).front();
-  const auto answered = system_clock::now();
   n.host = to.address();
-  if (time.items.size() == 2) {
-    const auto shown = std::chrono::seconds{number_in(time.items[0].text)} +
-                       std::chrono::microseconds{number_in(time.items[1].text)};
-    n.clock_ahead = shown - (asked + (answered - asked) / 2).time_since_epoch();
-  }
-  n.round_trip = answered - asked;
+  read_clock(n, to);
   ask_all(n, to, reading_questions(n.topology, n.is_declared_durable));
   try {
     const std::string name = scratch_resource();
@@ -279,6 +271,17 @@ std::set<std::string> sentinel_ids_of(const topology_poll& s) {
 }
 
 }  // namespace
+
+void read_clock(node_report& n, detail::node_connection& to) {
+  const auto asked = system_clock::now();
+  const reply time = to.ask({words{"TIME"}}).front();
+  const auto answered = system_clock::now();
+  n.round_trip = answered - asked;
+  if (time.items.size() != 2) return;
+  const auto shown = std::chrono::seconds{number_in(time.items[0].text)} +
+                     std::chrono::microseconds{number_in(time.items[1].text)};
+  n.clock_ahead = shown - (asked + n.round_trip / 2).time_since_epoch();
+}
 
 std::vector<node_report> ask_nodes(const options& o, const vote_map& map) {
   std::vector<node_report> all;

@@ -8,9 +8,14 @@
 
 #include "diagnostics/diagnosis.h"
 #include "diagnostics/list_change.h"
+#include "redlock/detail/node_connection.h"
 #include "redlock/options.h"
 
 namespace redlock::tool {
+
+// Sets `n.round_trip`, and `n.clock_ahead` if the server shows its time. Throws as `to.ask()` does.
+// REQUIRES: `to` is connected, or its set-up would count as a part of the round trip.
+void read_clock(node_report& n, detail::node_connection& to);
 
 // Tries on each of `map.servers` what locks need there, on keys of no lock, and leaves no key.
 // Throws lock_error(invalid_argument).

@@ -2,6 +2,7 @@
 
 #include "output/probe_text.h"
 
+#include "diagnostics/clock_offset.h"
 #include "diagnostics/headroom.h"
 #include "redlock/detail/prometheus_families.h"
 
@@ -36,6 +37,8 @@ std::string probe_text(std::size_t quorum, const std::vector<node_votes>& nodes,
   metric_family used{"redlock_node_memory_used_bytes", "The memory that the master uses."};
   metric_family limit{"redlock_node_memory_limit_bytes",
                       "The master's maxmemory, or else its machine's memory."};
+  metric_family offset{"redlock_node_clock_offset_seconds",
+                       "How far the master's clock is ahead of the others; negative if behind."};
   metric_family expiry{"redlock_node_certificate_expiry_timestamp_seconds",
                        "The earliest expiry in the master's verified chain."};
   metric_family start{"redlock_node_certificate_start_timestamp_seconds",
@@ -50,6 +53,9 @@ std::string probe_text(std::size_t quorum, const std::vector<node_votes>& nodes,
     const memory_use memory = memory_of(n);
     if (memory.used) used.series.push_back({node, static_cast<double>(*memory.used)});
     if (memory.limit) limit.series.push_back({node, static_cast<double>(*memory.limit)});
+    if (const auto off = clock_offset_of(n, reports)) {
+      offset.series.push_back({node, std::chrono::duration<double>(off->ahead).count()});
+    }
     if (const auto& c = n.certificates.server) {
       expiry.series.push_back({node, unix_time(c->expiry)});
       start.series.push_back({node, unix_time(c->start)});
@@ -61,7 +67,8 @@ std::string probe_text(std::size_t quorum, const std::vector<node_votes>& nodes,
   }
   finished.series.push_back({{}, unix_time(now)});
   return detail::prometheus_text(vote_gauges(quorum, nodes)) +
-         detail::prometheus_text({used, limit, expiry, start, own_expiry, own_start, finished});
+         detail::prometheus_text(
+             {used, limit, offset, expiry, start, own_expiry, own_start, finished});
 }
 
 }  // namespace redlock::tool
