@@ -2,6 +2,7 @@
 find_package(CLI11 REQUIRED)
 find_package(fmt REQUIRED)
 find_package(nlohmann_json REQUIRED)
+redlock_find_dependency(libuv 1.42)  # for the relays; the library has found it already
 
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS sources.txt)
 file(STRINGS sources.txt sources REGEX "^[^#]")
@@ -9,14 +10,17 @@ add_executable(redlock_tool)
 target_include_directories(redlock_tool PRIVATE redlock)
 set_target_properties(redlock_tool PROPERTIES OUTPUT_NAME redlock)
 target_link_libraries(redlock_tool PRIVATE
-  redlock::redlock redlock_flags CLI11::CLI11 fmt::fmt nlohmann_json::nlohmann_json)
+  redlock::redlock redlock_flags redlock_dependency::libuv CLI11::CLI11 fmt::fmt
+  nlohmann_json::nlohmann_json)
 
 # These include CLI11 and the JSON library. On their own, they are rarely compiled again.
 set(wrappers redlock/arguments/parser.cc redlock/output/json.cc)
 file(STRINGS sources.txt diagnostics REGEX "^redlock/diagnostics/")
-list(REMOVE_ITEM sources ${diagnostics} ${wrappers})
+file(STRINGS sources.txt sandbox REGEX "^redlock/(faults|sandbox)/")
+list(REMOVE_ITEM sources ${diagnostics} ${sandbox} ${wrappers})
 redlock_add_unit(redlock_tool commands ${sources})
 redlock_add_unit(redlock_tool diagnostics ${diagnostics})
+redlock_add_unit(redlock_tool sandbox ${sandbox})
 redlock_add_unit(redlock_tool wrappers ${wrappers})
 
 if(REDLOCK_INSTALL)

@@ -13,7 +13,6 @@ export LC_ALL=C
 
 readonly ttl_ms=1000
 readonly resource=printer
-readonly nodes=(1 2 3 4 5)
 
 # --- What a client runs while it holds the lock: `demo.sh work NAME` --------------------------------
 
@@ -95,23 +94,6 @@ has_ended() { ! kill -0 "${client[$1]}" 2>/dev/null; }
 
 status() { timeout 10 redlock status $resource >"$DEMO_DIR/status.log" 2>&1; }
 
-# --- Masters ----------------------------------------------------------------------------------------
-
-server=$(command -v redis-server || command -v valkey-server)
-
-port_of() { sed -n 's/^port //p' "$REDLOCK_SANDBOX/$1/server.conf"; }
-answers() { timeout 1 bash -c 'exec 3<>/dev/tcp/127.0.0.1/'"$(port_of "$1")" 2>/dev/null; }
-is_gone() { ! answers "$1"; }
-
-kill_master() {
-  send_signal KILL "$(cat "$REDLOCK_SANDBOX/$1/pid")"
-  until_so 2000 is_gone "$1" || fail "master $1 survives SIGKILL"
-}
-
-start_master() {
-  "$server" "$REDLOCK_SANDBOX/$1/server.conf" >>"$REDLOCK_SANDBOX/$1/log" 2>&1 </dev/null &
-}
-
 # --- The story --------------------------------------------------------------------------------------
 
 all_have_ended() { [ -z "$(jobs -pr)" ]; }
@@ -128,9 +110,7 @@ export DEMO_DIR
 trap clean_up EXIT
 trap 'exit 130' INT TERM HUP
 
-ports=
-for i in "${nodes[@]}"; do ports+=" $(port_of "$i")"; done
-say "Five independent masters, on ports$ports."
+say "Five independent masters, on ports $(grep -oE ':[0-9]+' <<<"$REDLOCK_NODES" | tr -d : | xargs)."
 say "Two clients want one lock: redlock run --ttl ${ttl_ms}ms --wait 1m $resource -- work"
 start_client alice
 start_client bob
@@ -150,8 +130,8 @@ still_held || fail "$holder lost it"
 say "Three TTLs later ${holder^} still holds it: it renews itself."
 
 for i in 1 2; do
-  kill_master $i
-  say "Master $i is killed, with SIGKILL."
+  redlock fault kill $i
+  say "Master $i is killed: redlock fault kill $i"
   pause $((ttl_ms * 3 / 2))
   still_held || fail "$holder lost it with $i of 5 masters dead"
 done
@@ -159,7 +139,7 @@ say "One and a half TTLs after each, ${holder^} still holds it, on the three mas
 show "$DEMO_DIR/status.log"
 
 killed_at=$(microseconds)
-kill_master 3
+redlock fault kill 3
 say "Master 3 is killed: two of five are no quorum."
 until_so 5000 was_stopped $holder || fail "$holder was not told"
 told_after=$((($(cat "$DEMO_DIR/$holder.stopped") - killed_at) / 1000))
@@ -175,9 +155,8 @@ pause $((ttl_ms / 2))
 if is_in $waiter; then fail "$waiter got in without a quorum"; fi
 say "It ended with status 74: the lock was lost. ${waiter^} is not let in, without a quorum."
 
-for i in 1 2 3; do start_master $i; done
-for i in 1 2 3; do until_so 5000 answers $i || fail "master $i does not come back"; done
-say "Masters 1, 2 and 3 are started again."
+redlock fault start 1 2 3
+say "The masters are back: redlock fault start 1 2 3"
 until_so 5000 is_in $waiter || fail "$waiter does not get in"
 say "${waiter^} is in. redlock status $resource:"
 status || fail "the lock is not held"

@@ -30,7 +30,7 @@ if cli11.found() and fmt.found() and json.found()
   endforeach
   executable('redlock', tool_sources,
     include_directories: 'redlock',
-    dependencies: [redlock_dep, cli11, fmt, json],
+    dependencies: [redlock_dep, libuv, cli11, fmt, json],
     cpp_args: flags,
     install_rpath: to_library,
     install: is_top_level)

@@ -16,6 +16,12 @@ redlock_test(diagnosis_test
   LINK redlock::redlock fmt::fmt LABEL ${unit_unless_sanitized})
 target_include_directories(diagnosis_test PRIVATE ${PROJECT_SOURCE_DIR}/tools/redlock)
 
+redlock_test(random_faults_test
+  SOURCES random_faults_test.cc ${tool}/faults/random_faults.cc ${tool}/faults/fault.cc
+    ${tool}/arguments/duration.cc
+  LINK fmt::fmt LABEL ${unit_unless_sanitized})
+target_include_directories(random_faults_test PRIVATE ${tool})
+
 redlock_test(message_queue_test SOURCES message_queue_test.cc ${tool}/output/message_queue.cc
   LINK live_fixture LABEL unit)
 target_include_directories(message_queue_test PRIVATE ${tool})
@@ -63,6 +69,17 @@ endif()
 add_test(NAME tool_probe
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/probe_test.py $<TARGET_FILE:redlock_tool> ${probes})
 set_tests_properties(tool_probe PROPERTIES LABELS live TIMEOUT 600)
+set(fault_test ${CMAKE_CURRENT_SOURCE_DIR}/fault_test.py $<TARGET_FILE:redlock_tool>)
+add_test(NAME tool_fault
+  COMMAND ${fault_test} Servers Routes Random TheEnd Guarded.test_with_a_ttl_limit)
+set_tests_properties(tool_fault PROPERTIES LABELS live TIMEOUT 600 COST 90)
+add_test(NAME tool_default_guard COMMAND ${fault_test} Guarded.test_with_the_default_guard)
+add_executable(span_worker EXCLUDE_FROM_ALL span_worker.cc)
+target_link_libraries(span_worker PRIVATE redlock::redlock redlock_flags)
+add_dependencies(fault redlock_tool span_worker)
+add_test(NAME tool_random_workers COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/random_workers_test.py
+  $<TARGET_FILE:redlock_tool> $<TARGET_FILE:span_worker>)
+set_tests_properties(tool_default_guard tool_random_workers PROPERTIES LABELS fault TIMEOUT 600)
 set_tests_properties(tool_run PROPERTIES COST 100)  # it takes long, so it goes first
 add_dependencies(live clock_shim)
 set_property(TEST tool_doctor PROPERTY ENVIRONMENT "REDLOCK_CLOCK_SHIM=$<TARGET_FILE:clock_shim>")

@@ -36,6 +36,8 @@ it_completes_in_bash() {
   [ "$(in_bash redlock run --qui)" = --quiet ] || fail "$(in_bash redlock run --qui)"
   [ "$(in_bash redlock acquire --ttl 1s --policy s)" = spin ] || fail "no policy"
   [ "$(in_bash redlock sandbox --no)" = --nodes ] || fail "$(in_bash redlock sandbox --no)"
+  [ "$(in_bash redlock fault re)" = 'restart resume' ] || fail "$(in_bash redlock fault re)"
+  [ "$(in_bash redlock fault cut 1 --r)" = --route ] || fail "$(in_bash redlock fault cut 1 --r)"
   cd "$here"
   [ "$(in_bash redlock status --password-file comm)" = common.sh ] || fail "no files"
   [ -z "$(in_bash redlock run r -- redlock s)" ] || fail "CMD is none of ours"
@@ -58,6 +60,9 @@ it_has_help_that_fits_and_begins_with_the_options_of_the_command() {
 it_completes_in_zsh() {
   in_zsh redlock ''
   expect_line "$scratch/zsh" '^doctor:Check the nodes for unsafe'
+  [ "$(wc -l <"$scratch/zsh")" = 12 ] || fail "$(cat "$scratch/zsh")"
+  in_zsh redlock fault ''
+  expect_line "$scratch/zsh" '^delay:Add this to each round trip'
   [ "$(wc -l <"$scratch/zsh")" = 11 ] || fail "$(cat "$scratch/zsh")"
   in_zsh redlock run --
   expect_line "$scratch/zsh" '^--ttl:Expiry of the lock'

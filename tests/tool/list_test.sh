@@ -253,4 +253,16 @@ it_measures_each_number_of_nodes() {
   [ "$(wc -l <"$scratch/exits.out")" = 3 ] || fail "$(cat "$scratch/exits.out")"
 }
 
+it_measures_chosen_sizes_and_names_durable_masters() {
+  await shows '^\[\{"nodes":1,[^{]*\{"nodes":3,[^{]*$' "$redlock" bench --sizes 3,1,3 --for 20ms --json
+  expect_line "$scratch/exits.err" 'durable=1 .* measures their disks'
+  REDLOCK_NODES=${REDLOCK_NODES//durable=1/restart_guard=0} answers 0 "$redlock" bench --sizes 2 --for 20ms
+  ! contains "$scratch/exits.err" disks || fail "it calls these masters durable"
+  local sizes
+  for sizes in '' 0 3, ,3 3-5 x 1,4; do expect 64 "$redlock" bench --sizes "$sizes"; done
+  kill_servers 3
+  answers 69 "$redlock" bench --sizes 1,3
+  expect_line "$scratch/exits.err" 'has 3, but the nodes that vote allow only 1,2$'
+}
+
 main "$1" "${2-}" "$1" sandbox -n 3 --

@@ -188,6 +188,9 @@ it_refuses_a_wrong_command_line() {
   for count in 0 32 -1 1.5 x ''; do expect 64 "$redlock" sandbox "-n$count" -- true; done
   expect 64 "$redlock" sandbox --
   expect 64 "$redlock" sandbox --sentinel --cluster -- true
+  for count in 0 9s 61s 10 ''; do expect 64 "$redlock" sandbox "--ttl-limit=$count" -- true; done
+  expect 64 "$redlock" sandbox --guarded --sentinel -- true
+  expect 64 "$redlock" sandbox --ttl-limit 10s --cluster -- true
   expect 64 "$redlock" sandbox true 2>"$scratch/err"
   expect_line "$scratch/err" '^redlock: put -- before the command$'
   expect 64 "$redlock" sandbox -n 3 sh -c true

@@ -37,6 +37,7 @@ struct perform {
   int operator()(const doctor_request& r) const { return doctor(r); }
   int operator()(const bench_request& r) const { return bench(r); }
   int operator()(const sandbox_request& r) const { return sandbox(r); }
+  int operator()(const fault_request& r) const { return inject(r); }
 };
 
 int perform_and_report(int argc, char** argv) {

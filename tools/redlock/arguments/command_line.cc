@@ -13,6 +13,8 @@
 #include <iterator>
 #include <map>
 #include <memory>
+#include <optional>
+#include <set>
 #include <stdexcept>
 #include <string_view>
 #include <utility>
@@ -73,6 +75,35 @@ unsigned sandbox_masters(topology of) {
   return of == topology::cluster ? 3 : 1;
 }
 
+std::chrono::nanoseconds parse_ttl_limit(const std::string& s) {
+  const std::chrono::nanoseconds limit = parse_duration(s);
+  if (limit < std::chrono::seconds{10} || limit > std::chrono::seconds{60}) {
+    throw std::invalid_argument(fmt::format("'{}' is not from 10s to 60s", s));
+  }
+  return limit;
+}
+
+std::set<std::size_t> parse_sizes(const std::string& list) {
+  std::set<std::size_t> sizes;
+  for (std::size_t from = 0; from <= list.size();) {
+    const std::size_t to = std::min(list.find(',', from), list.size());
+    std::string one = list.substr(from, to - from);
+    one.erase(0, one.find_first_not_of(' '));
+    sizes.insert(parse_number(one, nodes_max));
+    from = to + 1;
+  }
+  return sizes;
+}
+
+std::uint64_t parse_seed(const std::string& s) {
+  std::uint64_t seed = 0;
+  const auto [end, error] = std::from_chars(s.data(), s.data() + s.size(), seed);
+  if (error != std::errc{} || end != s.data() + s.size()) {
+    throw std::invalid_argument(fmt::format("'{}' is not a whole number from 0 to 2^64 - 1", s));
+  }
+  return seed;
+}
+
 class command_line {
  public:
   // `own` without the program's name; `behind` is what stands behind "--", if that was there.
@@ -89,6 +120,7 @@ class command_line {
     add_doctor();
     add_bench();
     add_sandbox();
+    add_fault();
     parser_.footer(fmt::format(
         "The nodes come from --node, or from {0}. For example:\n\n"
         "    export {0}=redis://a,redis://b,redis://c\n"
@@ -351,6 +383,9 @@ class command_line {
         "Acquires and releases scratch locks on one node, then two, and so on up to all.\n"
         "Exit status: 0 success; 64 usage; 69 no quorum replied in time; 78 misconfigured nodes.");
     add_guards(app, r->nodes);
+    app.add_value(
+        "--sizes", "LIST", [r](const std::string& s) { r->sizes = parse_sizes(s); },
+        "Measure only these numbers of nodes, such as 3,5,7");
     add_duration(app, "--for", r->span, "Length of each measurement");
     app.add_value(
         "--at-once", "N", [r](const std::string& s) { r->at_once = parse_number(s, 10'000); },
@@ -371,6 +406,12 @@ class command_line {
                             if (chosen().has("--sentinel") && chosen().has("--cluster")) {
                               refuse("--sentinel excludes --cluster");
                             }
+                            if (r->topology != topology::standalone &&
+                                (chosen().has("--guarded") || chosen().has("--ttl-limit"))) {
+                              refuse(
+                                  "--guarded and --ttl-limit are for standalone masters; "
+                                  "--sentinel and --cluster guard theirs already");
+                            }
                             if (r->nodes == 0) r->nodes = sandbox_masters(r->topology);
                           });
     app.footer(
@@ -388,6 +429,59 @@ class command_line {
     app.add_flag_callback(
         "--cluster", [r] { r->topology = topology::cluster; },
         "Start a Redis Cluster with a replica in each shard");
+    app.add_flag("--guarded", r->standalone.is_guarded,
+                 "Keep nothing on disk, as in production, so that a master has no vote for 62 s "
+                 "after each start; CMD starts after the first such guard");
+    app.add_value(
+        "--ttl-limit", "DURATION",
+        [r](const std::string& s) { r->standalone.ttl_limit = parse_ttl_limit(s); },
+        "Put this ttl_limit into the URIs; 10s shortens each guard to 12 s");
+  }
+
+  void add_fault() {
+    const auto r = std::make_shared<fault_request>();
+    const auto route = std::make_shared<std::optional<std::string>>();
+    subcommand& app =
+        add(r, "fault", "[OPTIONS] VERB [ARGS...]", "Inject a fault into the enclosing sandbox",
+            [this, r, route] { finish_fault(*r, *route); });
+    app.footer(
+        "Verbs, where N is the number of a server as the sandbox has printed it:\n"
+        "  kill N...            End the servers with SIGKILL\n"
+        "  start N...           Start dead servers again\n"
+        "  restart N...         Kill and start them\n"
+        "  pause N...           Freeze them with SIGSTOP\n"
+        "  resume N...          Let them continue\n"
+        "  route NAME           Print a node list that leads through relays of its own\n"
+        "  delay DURATION N...  Add this to each round trip of a route\n"
+        "  cut N...             Silence a route, also for new connections\n"
+        "  disconnect N...      Close a route's open connections\n"
+        "  heal                 Undo all faults, and keep the routes\n"
+        "  random               Inject random faults, print them, and then heal\n\n"
+        "Exit status: 0 it has taken effect; 64 usage, or no sandbox; 69 a server did not start; "
+        "128+n interrupted by signal n.");
+    app.add_value(
+        "--route", "NAME", [route](const std::string& s) { *route = s; },
+        "Delay, cut or disconnect only this route (default: all routes)");
+    app.add_value(
+        "--seed", "N", [r](const std::string& s) { r->seed = parse_seed(s); },
+        "Choose the schedule of random (default: a new one)");
+    add_duration(app, "--for", r->span, "Length of random");
+  }
+
+  void finish_fault(fault_request& r, const std::optional<std::string>& route) {
+    const strings all = left_over_and_behind();
+    if (!all.empty() && all.front() == "random") {
+      if (all.size() > 1 || route) refuse("random takes only --seed and --for");
+      return;
+    }
+    try {
+      r.one = parse_fault(all, route);
+    } catch (const std::invalid_argument& why) {
+      refuse(why.what());
+    }
+    if (r.seed || chosen().has("--for")) {
+      refuse("--seed and --for are for random; other faults last until heal");
+    }
   }
 
   // A command that fills `r`; `finish` is called once all words are read.
@@ -395,7 +489,7 @@ class command_line {
   subcommand& add(const std::shared_ptr<Request>& r, const char* name, const char* usage,
                   const char* about, F finish) {
     subcommand& app = parser_.add(name, fmt::format("redlock {} {}", name, usage), about);
-    constexpr bool asks_nodes = std::same_as<decltype(r->nodes), options>;
+    constexpr bool asks_nodes = requires { r->nodes.key_prefix; };
     if constexpr (asks_nodes) {
       app.heading("Connection options");
       add_node_options(app, nodes_);

@@ -5,12 +5,17 @@
 #define REDLOCK_TOOLS_REQUEST_H
 
 #include <chrono>
+#include <cstdint>
+#include <optional>
+#include <set>
 #include <string>
 #include <variant>
 #include <vector>
 
 #include "exit_code.h"
+#include "faults/fault.h"
 #include "redlock/options.h"
+#include "sandbox/standalone_masters.h"
 
 namespace redlock::tool {
 
@@ -97,7 +102,8 @@ struct bench_request {
   options nodes;
   std::chrono::nanoseconds span = std::chrono::seconds{2};
   unsigned at_once = 64;
-  std::string plot;  // a file; empty: none
+  std::set<std::size_t> sizes;  // the numbers of nodes to measure; empty: all
+  std::string plot;             // a file; empty: none
   bool json = false;
 };
 
@@ -105,6 +111,13 @@ struct sandbox_request {
   redlock::topology topology = redlock::topology::standalone;
   unsigned nodes = 0;                // masters: standalone ones, Sentinel groups or shards
   std::vector<std::string> command;  // empty: a shell
+  standalone_options standalone;
+};
+
+struct fault_request {
+  std::optional<fault> one;           // empty: random ones, which the other members describe
+  std::optional<std::uint64_t> seed;  // empty: a new one
+  std::chrono::nanoseconds span = std::chrono::minutes{1};
 };
 
 // Help or version, to be printed.
@@ -112,9 +125,10 @@ struct text_request {
   std::string text;
 };
 
-using request = std::variant<text_request, run_request, acquire_request, renew_request,
-                             release_request, status_request, list_request, top_request,
-                             nodes_request, doctor_request, bench_request, sandbox_request>;
+using request =
+    std::variant<text_request, run_request, acquire_request, renew_request, release_request,
+                 status_request, list_request, top_request, nodes_request, doctor_request,
+                 bench_request, sandbox_request, fault_request>;
 
 // Each gives the tool's exit code, or throws failed or what the library throws.
 [[nodiscard]] int run(const run_request& r);
@@ -129,6 +143,7 @@ using request = std::variant<text_request, run_request, acquire_request, renew_r
 [[nodiscard]] int doctor(const doctor_request& r);
 [[nodiscard]] int bench(const bench_request& r);
 [[nodiscard]] int sandbox(const sandbox_request& r);
+[[nodiscard]] int inject(const fault_request& r);
 
 }  // namespace redlock::tool
 

@@ -1,4 +1,5 @@
-// redlock bench: how fast locks are on the first node, on the first two, and so on.
+// redlock bench: how fast locks are on the first node, on the first two, and so on, or on chosen
+// numbers of nodes.
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -99,9 +100,7 @@ void measure_many(lock_manager& locks, const std::string& resource, const bench_
   to.per_second = static_cast<double>(pairs) / took.count();
 }
 
-figures measure(const options& all, std::size_t count, const bench_request& r) {
-  options some = all;
-  some.nodes.resize(count);
+figures measure(const options& some, const bench_request& r) {
   lock_manager locks(some);
   const std::string resource = fmt::format("redlock-bench/{:08x}", std::random_device()());
   auto first = locks.acquire(resource, {.wait = std::chrono::seconds{5}});
@@ -209,17 +208,49 @@ options usable(const options& all) {
                                  all.nodes.size(), all.nodes.size() / 2 + 1));
 }
 
+// The first entry, the first two, and so on, by their number of nodes. A cluster counts as its
+// votes.
+std::map<std::size_t, options> prefixes_of(options some) {
+  std::map<std::size_t, options> all;
+  for (; !some.nodes.empty(); some.nodes.pop_back()) all.emplace(node_count(some), some);
+  return all;
+}
+
+// Throws failed(code) if no first entries have one of `sizes`.
+std::vector<options> lists_to_measure(const options& o, const std::set<std::size_t>& sizes,
+                                      int code, const char* entries) {
+  const std::map<std::size_t, options> prefixes = prefixes_of(o);
+  std::vector<options> chosen;
+  std::vector<std::size_t> possible;
+  for (const auto& [size, list] : prefixes) {
+    if (sizes.empty() || sizes.contains(size)) chosen.push_back(list);
+    possible.push_back(size);
+  }
+  for (const std::size_t size : sizes) {
+    if (prefixes.contains(size)) continue;
+    throw failed(code, fmt::format("--sizes has {}, but {} allow only {}", size, entries,
+                                   fmt::join(possible, ",")));
+  }
+  return chosen;
+}
+
 }  // namespace
 
 int bench(const bench_request& r) {
   if (!r.plot.empty() && !find_program("gnuplot")) {
     throw failed(exit_code::not_found, "--plot needs gnuplot, which is not there");
   }
-  const options nodes = usable(r.nodes);
-  std::vector<figures> all;
-  for (std::size_t count = 1; count <= nodes.nodes.size(); ++count) {
-    all.push_back(measure(nodes, count, r));
+  static_cast<void>(lists_to_measure(r.nodes, r.sizes, exit_code::usage, "the listed nodes"));
+  const std::vector<options> lists =
+      lists_to_measure(usable(r.nodes), r.sizes, exit_code::unavailable, "the nodes that vote");
+  if (std::ranges::any_of(lists.back().nodes, &endpoint::durable)) {
+    warn(
+        "masters with durable=1 sync each write, so this measures their disks; those of "
+        "'redlock sandbox --guarded' do not");
   }
+  std::vector<figures> all;
+  all.reserve(lists.size());
+  for (const options& some : lists) all.push_back(measure(some, r));
   print(r.json ? as_json(all) : as_table(all));
   if (!r.plot.empty()) draw(all, r.plot);
   return exit_code::ok;

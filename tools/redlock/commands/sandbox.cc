@@ -1,19 +1,21 @@
-// redlock sandbox: some throw-away servers, for as long as CMD runs. server_set.h keeps them;
-// supervisor.h deals with CMD.
+// redlock sandbox: some throw-away servers, for as long as CMD runs. server_set.h keeps them,
+// fault_service.h answers `redlock fault`, and supervisor.h deals with CMD.
 
 #include <fmt/format.h>
 
 #include <chrono>
 #include <csignal>
 #include <cstdlib>
+#include <deque>
 #include <filesystem>
+#include <optional>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "arguments/node_list.h"
 #include "arguments/request.h"
 #include "exit_code.h"
+#include "faults/fault_service.h"
 #include "output/streams.h"
 #include "output/text.h"
 #include "process/group_job.h"
@@ -29,7 +31,6 @@ namespace redlock::tool {
 namespace {
 
 constexpr auto kill_after = std::chrono::seconds{5};
-constexpr const char* directory_variable = "REDLOCK_SANDBOX";
 
 std::string find_server_program() {
   for (const char* name : {"redis-server", "valkey-server"}) {
@@ -54,20 +55,15 @@ program prepare_command(const sandbox_request& r) {
 std::string start_servers(server_set& servers, const sandbox_request& r) {
   if (r.topology == topology::sentinel) return start_sentinel_groups(servers, r.nodes);
   if (r.topology == topology::cluster) return start_cluster(servers, r.nodes);
-  std::string uris;
-  for (const server* s : servers.start(std::vector<server_role>(r.nodes))) {
-    if (!uris.empty()) uris += ',';
-    uris += "redis://" + s->address() + "?durable=1";
-  }
-  return uris;
+  return start_standalone_masters(servers, r.nodes, r.standalone);
 }
 
-void announce(const server_set& servers, const std::string& uris) {
+void announce(const std::deque<server>& servers, const std::string& uris) {
   const bool needs_quotes = uris.find('&') != std::string::npos;
   std::string text =
       fmt::format("export {}={}\n", nodes_variable, needs_quotes ? shell_word(uris) : uris);
   std::size_t i = 0;
-  for (const server& s : servers.all()) {
+  for (const server& s : servers) {
     text += fmt::format("node {}: {} pid {}{}\n", ++i, s.address(), s.pid(),
                         s.role().empty() ? "" : " (" + s.role() + ")");
   }
@@ -101,12 +97,21 @@ int sandbox(const sandbox_request& r) {
     return exit_code_of_signal(by.signal);
   }
   servers.disconnect();
-  announce(servers, uris);
+  announce(servers.all(), uris);
+
+  std::optional<fault_service> faults;
+  try {
+    faults.emplace(scratch.path(), servers.all(),
+                   r.topology == topology::standalone ? std::optional(r.standalone) : std::nullopt);
+  } catch (const failed& why) {
+    // A TMPDIR that cannot hold a socket is still good enough for the servers.
+    warn(fmt::format("'redlock fault' will not work: {}", why.what()));
+  }
 
   command.set_variable(nodes_variable, uris);
-  command.set_variable(directory_variable, scratch.path().native());
+  command.set_variable(sandbox_variable, scratch.path().native());
   group_job group(spawn(command, {.own = belonging::group, .death_signal = SIGTERM}), kill_after);
-  signals.on_child([&servers] { servers.notice_ends(); });
+  signals.on_child([&] { faults ? faults->notice_ends() : servers.notice_ends(); });
   supervisor s(group, signals, {.signals_end_it = true});
   return s.wait();
 }

@@ -25,6 +25,8 @@ _redlock() {
     *)
       if [ -z "$command" ]; then
         words=$("$redlock" --help | sed -n '/^Subcommands:/,/^$/s/^  \([a-z]*\) .*/\1/p')
+      elif [ "$command $before" = 'fault fault' ] && [[ $word != -* ]]; then
+        words=$("$redlock" fault --help | sed -n '/^Verbs/,/^$/s/^  \([a-z]*\) .*/\1/p')
       else
         words=$("$redlock" "$command" --help | sed -nE 's/^  (-[a-zA-Z],)?(--[a-z-]+).*/\2/p')
       fi

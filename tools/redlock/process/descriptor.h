@@ -40,7 +40,7 @@ class descriptor {
 // For a forked process, in which an inherited pipe would hold up its other end. -1 may be listed.
 void close_all_but(std::initializer_list<int> kept);
 
-// Set once by any thread, waited for by one.
+// Set by any thread, waited for by one.
 class event {
  public:
   event() : fd_(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {
@@ -59,6 +59,12 @@ class event {
     std::uint64_t count = 0;
     set_ = set_ || ::read(fd_.fd(), &count, sizeof count) > 0;
     return set_;
+  }
+
+  // The waiting thread only. Afterwards, it can be set again.
+  void reset() noexcept {
+    static_cast<void>(is_set());
+    set_ = false;
   }
 
   // Readable once it is set, until is_set() has said so.

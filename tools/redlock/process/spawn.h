@@ -29,7 +29,7 @@ struct spawn_options {
 // Returns once the program runs. Throws failed if it cannot be run: not_executable, not_found,
 // system.
 //
-// REQUIRES: the main thread. The kernel takes the death of the thread that forked for ours.
+// The kernel sends `death_signal` when the calling thread ends, even if the process goes on.
 [[nodiscard]] pid_t spawn(const program& what, const spawn_options& o);
 
 }  // namespace redlock::tool

@@ -41,6 +41,9 @@ constexpr const char* persistence =
     "appendonly yes\n"
     "appendfsync always\n"
     "auto-aof-rewrite-percentage 0\n";
+constexpr const char* no_persistence =
+    "save \"\"\n"
+    "appendonly no\n";
 
 // `bind` also applies to the cluster bus.
 std::string configuration(const std::filesystem::path& directory, std::uint16_t port) {
@@ -74,24 +77,54 @@ server::server(const std::string& program_path, std::filesystem::path directory,
   start();
 }
 
-server::~server() {
-  if (!is_running()) return;
-  // Not waited for before, so the number is still its own. Its group includes the children that it
-  // forks for replication.
-  ::kill(-pid_, SIGKILL);
-  while (::waitpid(pid_, nullptr, 0) < 0 && errno == EINTR) {
+server::~server() { end(); }
+
+// The process has not been waited for, so the number is still its own. Its group includes the
+// children that it forks for replication.
+void server::signal(int number) noexcept {
+  if (is_running()) ::kill(-pid_, number);
+}
+
+void server::end() noexcept {
+  signal(SIGKILL);
+  while (is_running() && ::waitpid(pid_, nullptr, 0) < 0 && errno == EINTR) {
   }
+  pid_ = 0;
+}
+
+void server::kill() {
+  end();
+  claim_ports();
+}
+
+bool server::is_paused() const noexcept {
+  siginfo_t stop{};
+  return is_running() &&
+         ::waitid(P_PID, static_cast<id_t>(pid_), &stop, WSTOPPED | WNOHANG | WNOWAIT) == 0 &&
+         stop.si_pid == pid_;
+}
+
+bool server::claim_ports() {
+  notice_end();
+  if (is_running()) return true;
+  claimed_port_ = reserve_port(port_);
+  if (role_.has_bus) claimed_bus_port_ = reserve_port(bus_port_);
+  return claimed_port_ && (!role_.has_bus || claimed_bus_port_);
 }
 
 void server::start() {
   port_ = free_port();
   std::string text = configuration(directory_, port_);
-  if (!role_.is_sentinel) text += persistence;
+  if (!role_.is_sentinel) text += role_.keeps_data ? persistence : no_persistence;
   if (role_.has_bus) {
     bus_port_ = free_port();
     text += fmt::format("cluster-port {}\n", bus_port_);
   }
   write_file(configuration_file(), text + role_.settings);
+  start_again();
+}
+
+void server::start_again() {
   pid_ = spawn(program_,
                {.own = belonging::session, .death_signal = SIGKILL, .output = log().native()});
 }

@@ -10,6 +10,7 @@
 #include <optional>
 #include <string>
 
+#include "process/descriptor.h"
 #include "process/program.h"
 #include "redlock/detail/node_connection.h"
 
@@ -20,13 +21,14 @@ struct server_role {
   std::string settings = {};  // further lines of the configuration
   bool is_sentinel = false;
   bool has_bus = false;  // a cluster node needs a second port
+  bool keeps_data = true;
 };
 
 // Owns the process that it started, and no other: one that somebody starts by hand on the same
 // port, after this one was killed, is theirs. The process has a session of its own, so no signal of
 // a terminal reaches it, and the kernel kills it when we die.
 //
-// Main thread only.
+// Thread safety: one thread at a time. The process also ends with the thread that started it.
 class server {
  public:
   // Starts it, with its files and the configuration "server.conf" in `directory`, which is made if
@@ -39,6 +41,18 @@ class server {
   // Starts it again on another port, and with a setting that it has asked for.
   // REQUIRES: !is_running().
   void start_elsewhere();
+
+  // Starts it again with its configuration file as it is now. REQUIRES: !is_running().
+  void start_again();
+
+  // These do nothing unless it is running. kill() waits for its end, and then claims its ports.
+  void signal(int number) noexcept;
+  void kill();
+  [[nodiscard]] bool is_paused() const noexcept;
+
+  // If it has ended, keeps its ports from other sandboxes. Returns false if another process has
+  // one of them, such as a server that somebody has started by hand.
+  bool claim_ports();
 
   // Whether it is up and answers on its port.
   [[nodiscard]] bool is_ready() const;
@@ -65,6 +79,7 @@ class server {
     return directory_ / "server.conf";
   }
   void start();
+  void end() noexcept;
 
   program program_;
   std::filesystem::path directory_;
@@ -72,6 +87,8 @@ class server {
   std::uint16_t port_ = 0;
   std::uint16_t bus_port_ = 0;
   pid_t pid_ = 0;
+  descriptor claimed_port_;
+  descriptor claimed_bus_port_;
   mutable std::optional<detail::node_connection> connection_;
 };
 

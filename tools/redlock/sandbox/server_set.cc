@@ -77,6 +77,14 @@ void server_set::await(const server& s, const char* goal, const std::function<bo
   }
 }
 
+void server_set::sleep_for(std::chrono::nanoseconds time) {
+  const auto end = std::chrono::steady_clock::now() + time;
+  while (std::chrono::steady_clock::now() < end) {
+    signals_.wait(-1, end - std::chrono::steady_clock::now());
+    if (const auto signal = signals_.next_terminating()) throw start_interrupted{*signal};
+  }
+}
+
 void server_set::await_success(const server& s, const detail::words& command) {
   await(s, "accept its set-up", [&] {
     s.ask(command);

@@ -3,6 +3,7 @@
 #ifndef REDLOCK_TOOLS_SERVER_SET_H
 #define REDLOCK_TOOLS_SERVER_SET_H
 
+#include <chrono>
 #include <deque>
 #include <filesystem>
 #include <functional>
@@ -32,6 +33,8 @@ class server_set {
   // that the server does not `goal`.
   void await(const server& s, const char* goal, const std::function<bool()>& is_done);
 
+  void sleep_for(std::chrono::nanoseconds time);
+
   // Waits until the server accepts the command.
   void await_success(const server& s, const detail::words& command);
 
@@ -40,7 +43,7 @@ class server_set {
 
   void disconnect() noexcept;   // ends the connections of the set-up
   void notice_ends() noexcept;  // to be called when a child has ended
-  [[nodiscard]] const std::deque<server>& all() const noexcept { return servers_; }
+  [[nodiscard]] std::deque<server>& all() noexcept { return servers_; }
 
  private:
   void await_ready(server& s);

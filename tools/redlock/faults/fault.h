@@ -1,0 +1,51 @@
+// fault: one call of `redlock fault`, and its words. No I/O.
+
+#ifndef REDLOCK_TOOLS_FAULT_H
+#define REDLOCK_TOOLS_FAULT_H
+
+#include <chrono>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace redlock::tool {
+
+enum class fault_verb : std::uint8_t {
+  kill,
+  start,
+  restart,
+  pause,
+  resume,
+  route,
+  delay,
+  cut,
+  disconnect,
+  heal,
+};
+
+struct fault {
+  fault_verb verb = fault_verb::heal;
+  std::vector<unsigned> servers = {};  // their numbers, from 1; ascending, and each once
+  std::string route = {};              // to make, or to act on; empty: all routes
+  std::chrono::milliseconds delay{0};
+};
+
+// True for the verbs that act on routes, and not on server processes.
+[[nodiscard]] constexpr bool is_network_fault(fault_verb v) noexcept {
+  return v == fault_verb::delay || v == fault_verb::cut || v == fault_verb::disconnect;
+}
+
+// `words` are the verb and its arguments, and `route` is the value of --route. Throws
+// std::invalid_argument with a text for people.
+[[nodiscard]] fault parse_fault(const std::vector<std::string>& words,
+                                const std::optional<std::string>& route);
+
+// The arguments of `redlock fault`, such as "cut 1 2 --route app". No word needs quotes.
+[[nodiscard]] std::string fault_text(const fault& f);
+// The reverse of fault_text(). Throws as parse_fault() does.
+[[nodiscard]] fault fault_in(const std::string& text);
+
+}  // namespace redlock::tool
+
+#endif  // REDLOCK_TOOLS_FAULT_H
