@@ -14,6 +14,9 @@ target_link_libraries(example_fencing PRIVATE PkgConfig::sqlite3)
 target_link_libraries(example_events PRIVATE PkgConfig::spdlog)
 target_link_libraries(example_metrics PRIVATE redlock::prometheus PkgConfig::prometheus_cpp_pull)
 
+add_executable(example_worker faults/worker.cc)
+target_link_libraries(example_worker PRIVATE redlock::redlock redlock_flags)
+
 add_executable(example_testing testing.cc scheduler_test.cc)
 target_link_libraries(example_testing PRIVATE asio_coroutines)
 target_link_libraries(example_testing PRIVATE redlock::testing GTest::gtest_main redlock_test_flags)

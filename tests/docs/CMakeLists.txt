@@ -45,6 +45,7 @@ if(TARGET redlock_tool)
   set_tests_properties(docs_deploy PROPERTIES LABELS live)
   add_dependencies(live redlock_tool)
   redlock_tsan_options(TESTS docs_deploy)
+  docs_test(faults ${here}/faults_test.py $<TARGET_FILE:redlock_tool> $<TARGET_FILE:example_worker>)
   docs_test(example_partitions
     ${here}/partitions_test.sh $<TARGET_FILE:redlock_tool> $<TARGET_FILE:example_partitions>)
   foreach(example adopt asio blocking callback cancel child_process coroutine election events
