@@ -59,7 +59,8 @@ class account {
 // true if the write was accepted.
 bool rate(const std::string& file, const char* who, int rating, bool stalls) {
   redlock::lock_manager locks(redlock::options::from_environment());
-  const auto lease = locks.acquire("account/7", {.ttl = 1s, .wait = 30s, .fenced = true});
+  const auto lease =
+      locks.acquire("account/7", {.ttl = 1s, .wait = 30s, .max_hold = 20s, .fenced = true});
   if (!lease) throw std::runtime_error(lease.error().message());
   account to(file);
   // Simulates a long pause just before the write, where held() cannot help.

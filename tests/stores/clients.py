@@ -3,11 +3,13 @@
 import contextlib
 import importlib.util
 import os
+import re
 import subprocess
 import sys
 import threading
 from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager
+from functools import cache
 from pathlib import Path
 from types import ModuleType
 
@@ -17,7 +19,7 @@ import django.db
 import pymysql
 import sqlalchemy
 from bank import Client, Order
-from manual import DOCS, PATIENCE
+from manual import DOCS, PATIENCE, page
 from stores import HOST, ObjectStore, RedisStore, SqlStore, Store
 
 EXAMPLES = DOCS / "examples/data"
@@ -53,9 +55,18 @@ def libpq(directory: Path, _: Store) -> Client:
 
 
 def psql(directory: Path, _: Store) -> Client:
+    script = directory / "withdraw.sh"
+    (run,) = re.findall(r"(redlock run .* --) \./withdraw\.sh", script.read_text())
     return lambda port, order: output_of(
-        ["redlock", "run", "--wait", "30s", "account/7", "--", directory / "withdraw.sh",
-         order.operation, order.source, order.amount], port, order.nodes)
+        [*run.split(), script, order.operation, order.source, order.amount], port, order.nodes)
+
+
+def page_program(store: SqlStore) -> Client:
+    """The Python program of docs/data.md, which always withdraws 60."""
+    (program,) = re.findall("```python\n(.*?)```", page("data.md"), re.S)
+    return lambda port, order: output_of(
+        ["env", f"PYTHONPATH={EXAMPLES}", sys.executable, "-c", program, store.url.format(port),
+         order.operation], port, order.nodes)
 
 
 def _load(file: Path) -> ModuleType:
@@ -78,21 +89,32 @@ def with_sqlalchemy(directory: Path, store: SqlStore) -> Opener:
     return opened
 
 
-def with_django(directory: Path, store: SqlStore) -> Opener:
-    if not django.conf.settings.configured:
-        pymysql.install_as_MySQLdb()
-        django.conf.settings.configure()
-        django.setup()
+@cache
+def set_up_django() -> None:
+    pymysql.install_as_MySQLdb()
+    django.conf.settings.configure()
+    django.setup()
+
+
+def with_django(directory: Path, store: SqlStore, alias: str = "default") -> Opener:
+    """Any other alias than "default" needs a router."""
+    set_up_django()
     django.apps.apps.all_models["bank"].clear()  # the models of an earlier copy
     example = _load(directory / "with_django.py")
     engine, name = ("mysql", "bank") if "mysql" in store.url else ("postgresql", "postgres")
 
     @contextlib.contextmanager
     def opened(port: int) -> Iterator[object]:
-        how = {"ENGINE": f"django.db.backends.{engine}", "NAME": name, "HOST": HOST, "PORT": port}
-        with contextlib.closing(django.db.ConnectionHandler({"default": how})["default"]) as db:
-            django.db.connections["default"] = db  # only for this thread
+        how = {"ENGINE": f"django.db.backends.{engine}", "NAME": name, "HOST": HOST, "PORT": port,
+               "USER": "root" if engine == "mysql" else ""}
+        other = {"ENGINE": "django.db.backends.sqlite3", "NAME": ":memory:"}
+        databases = django.db.ConnectionHandler({"default": other} | {alias: how})
+        for db in databases.all():
+            django.db.connections[db.alias] = db  # only for this thread
+        try:
             yield example.Store()
+        finally:
+            databases.close_all()
     return opened
 
 

@@ -3,23 +3,26 @@
 import contextlib
 import re
 import shutil
-import sys
 import tempfile
 import unittest
 from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from functools import cache, partial
 from pathlib import Path
+from types import SimpleNamespace
 from uuid import uuid4
 
 import clients
 import schedules
 from bank import Bank, Client, Damage, Order
 from clients import EXAMPLES, output_of
+from django.test import override_settings
 from live import wait_until
 from manual import Server, page
 from sandboxes import run_sandbox
-from stores import Store, mariadb, postgresql, private_nodes, redis, seaweedfs
+from stores import Store, mariadb, mysql, postgresql, private_nodes, redis, seaweedfs
+from trap import Trap
 
 Edit = tuple[str, str, str]  # a file, a text that it has once, and the replacement
 
@@ -92,6 +95,20 @@ class TheSchedules(unittest.TestCase):
     def test_django_on_mariadb(self) -> None:
         self.check(Example(mariadb, *DJANGO))
 
+    def test_django_with_a_database_router(self) -> None:
+        router = SimpleNamespace(db_for_read=lambda *_, **__: "bank",
+                                 db_for_write=lambda *_, **__: "bank")
+        routed = partial(clients.python, partial(clients.with_django, alias="bank"))
+        clients.set_up_django()
+        with override_settings(DATABASE_ROUTERS=[router]):
+            self.check(Example(postgresql, routed, DJANGO[1]))
+
+    def test_sqlalchemy_on_mysql(self) -> None:
+        self.check(Example(mysql, *SQLALCHEMY))
+
+    def test_django_on_mysql(self) -> None:
+        self.check(Example(mysql, *DJANGO))
+
     def test_redis(self) -> None:
         self.check(Example(redis, partial(clients.python, clients.with_redis),
                            ("write.lua", "(version or '0') ~= ARGV[4]", "false")))
@@ -153,13 +170,11 @@ class TheRealLock(unittest.TestCase):
             bank.expect_balance(89, first, second)
 
     def test_the_pages_python_program_pays_once(self) -> None:
-        (program,) = re.findall("```python\n(.*?)```", page("data.md"), re.S)
-        store, once = postgresql(), uuid4()
+        store, once = postgresql(), Order(60, nodes=self.nodes)
         store.clear()
         store.deposit(7, 100)
-        command = ["env", f"PYTHONPATH={EXAMPLES}", sys.executable, "-c", program,
-                   store.url.format(store.port)]
-        told = [output_of([*command, id], store.port, self.nodes) for id in (once, once, uuid4())]
+        told = [clients.page_program(store)(store.port, order)
+                for order in (once, once, Order(60, nodes=self.nodes))]
         self.assertEqual((told, store.balance(7)), (["paid", "paid", "declined"], 40))
 
 
@@ -172,6 +187,28 @@ class AProgram(unittest.TestCase):
                 wait_until(rival.done, "the idle transaction has timed out")
                 trap.resume()
                 bank.expect_balance(89, frozen, rival)
+
+    def test_cut_off_from_its_database_it_lets_a_healthy_one_have_the_lock(self) -> None:
+        store = postgresql()
+        store.clear()
+        store.deposit(7, 100)
+        programs = [(client, private_nodes())
+                    for client in (client_of(LIBPQ), client_of(PSQL), clients.page_program(store))]
+        pool = self.enterContext(ThreadPoolExecutor())
+        for client, nodes in programs:  # all at once, so that their limits run out together
+            trap = self.enterContext(contextlib.closing(Trap(store.port, rb"FROM account")))
+            pool.submit(client, trap.port, Order(1, nodes=nodes))
+            wait_until(lambda t=trap: t.has_caught, "it reads under its lock")
+        for number, (client, nodes) in enumerate(programs):
+            with self.subTest(number):
+                self.assertEqual(client(store.port, Order(1, nodes=nodes)), "paid")
+
+    def test_each_lock_in_the_pages_and_the_examples_has_a_limit(self) -> None:
+        files = "data.md", "fencing.md", "examples/fencing.cc", *EXAMPLES.glob("*.*")
+        locks = [line for name in files for line in page(name).splitlines()
+                 if re.search(r"locks\.(acquire|lock)\(|redlock run -", line)]
+        self.assertTrue(locks)
+        self.assertEqual([line for line in locks if not re.search("max.hold", line)], [])
 
     def test_it_rejects_bad_input_and_changes_nothing(self) -> None:
         for example in LIBPQ, PSQL, Example(postgresql, *SQLALCHEMY):

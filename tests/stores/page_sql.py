@@ -20,7 +20,7 @@ def statements_of(name: str, title: str) -> list[str]:
 (READ,), (REPORT,) = statements_of("data.md", "Read"), statements_of("data.md", "Report")
 WRITE_ONE, WRITE_TWO = statements_of("data.md", "Write one"), statements_of("data.md", "Write two")
 CLAIM, WRITE_BOTH = statements_of("fencing.md", "Claim"), statements_of("fencing.md", "Write with")
-(MARIADB_TIMEOUT,) = re.findall("`(SET SESSION .*?)`", page("data.md"))
+MARIADB_TIMEOUT, MYSQL_TIMEOUT, MYSQL_RESET = re.findall("`(SET SESSION .*?)`", page("data.md"))
 
 
 def changed(statements: list[str], pattern: str, replacement: str) -> list[str]:
@@ -29,11 +29,18 @@ def changed(statements: list[str], pattern: str, replacement: str) -> list[str]:
     return [statement for statement in result if statement]
 
 
+def _is_mysql(db: Connection) -> bool:
+    return isinstance(db, pymysql.Connection) and "MariaDB" not in db.get_server_info()
+
+
 def execute(db: Connection, statement: str,
             **values: object) -> psycopg.Cursor | pymysql.cursors.Cursor:
     if isinstance(db, pymysql.Connection):
         statement = statement.removesuffix("ON CONFLICT (id) DO NOTHING")
-        statement = re.sub("SET LOCAL.*", MARIADB_TIMEOUT, statement)
+        timeout = MYSQL_TIMEOUT if _is_mysql(db) else MARIADB_TIMEOUT
+        statement = re.sub("SET LOCAL.*", timeout, statement)
+    if _is_mysql(db) and "operation" in values:
+        values["operation"] = values["operation"].hex
     cursor = db.cursor()
     cursor.execute(re.sub(r":(\w+)", r"%(\1)s", statement), values)
     return cursor
@@ -53,7 +60,7 @@ def write(db: Connection, statements: Sequence[str], **values: object) -> bool:
 
 
 def attempt(db: Connection, statements: list[str], order: Order,
-            work: Callable[[], None] = lambda: None) -> str | None:
+            work: Callable[[], None] = lambda: None, report: str = REPORT) -> str | None:
     """Reads, decides, writes and reports. It is a transfer if the statements have two rows."""
     balance, version = execute(db, READ, id=order.source).fetchone()
     moved = order.amount if balance >= order.amount else 0
@@ -66,16 +73,25 @@ def attempt(db: Connection, statements: list[str], order: Order,
     work()
     write(db, statements, operation=order.operation, outcome="paid" if moved else "declined",
           fence=order.fence, **values)
-    recorded = execute(db, REPORT, operation=order.operation).fetchone()
+    if _is_mysql(db):
+        execute(db, MYSQL_RESET)
+    recorded = execute(db, report, operation=order.operation).fetchone()
     return recorded[0] if recorded else None
 
 
-def client_of(store: SqlStore, statements: list[str]) -> Client:
-    """The client first claims the row if the statements check a fence."""
+def client_of(store: SqlStore, statements: list[str], report: str = REPORT) -> Client:
+    """The client first claims the row if the statements check a fence.
+
+    After a warning of PostgreSQL, it reports no outcome.
+    """
     claim = CLAIM if any(":fence" in statement for statement in statements) else []
 
     def client(port: int, order: Order) -> str | None:
         with contextlib.closing(store.connect(port)) as db:
+            notices = []
+            if isinstance(db, psycopg.Connection):
+                db.add_notice_handler(lambda notice: notices.append(notice.severity_nonlocalized))
             is_claimed = write(db, claim, id=order.source, fence=order.fence)
-            return attempt(db, statements, order) if is_claimed else None
+            outcome = attempt(db, statements, order, report=report) if is_claimed else None
+            return None if "WARNING" in notices else outcome
     return client

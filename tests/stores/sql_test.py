@@ -13,6 +13,7 @@ from pathlib import Path
 from uuid import uuid4
 
 import psycopg
+import pymysql
 import schedules
 from bank import Bank, Damage, Order
 from clients import output_of
@@ -20,6 +21,8 @@ from live import wait_until
 from manual import blocks_of, page
 from page_sql import (
     CLAIM,
+    MARIADB_TIMEOUT,
+    REPORT,
     WRITE_BOTH,
     WRITE_ONE,
     WRITE_TWO,
@@ -30,17 +33,18 @@ from page_sql import (
     statements_of,
     write,
 )
-from stores import Connection, SqlStore, mariadb, postgresql, private_nodes
+from stores import Connection, SqlStore, mariadb, mysql, postgresql, private_nodes
 
 FENCE_ALONE = changed(WRITE_BOTH, r", version = version \+ 1| AND version = :version", "")
 ADD_COLUMNS, *LEADER = statements_of("fencing.md", "A second lock")
 
 
-def failures(store: SqlStore, statements: list[str], is_transfer: bool = False) -> set[str]:
+def failures(store: SqlStore, statements: list[str], is_transfer: bool = False,
+             report: str = REPORT) -> set[str]:
     failed = set()
     for name, schedule in (schedules.ONE_ROW | (schedules.TWO_ROWS if is_transfer else {})).items():
         try:
-            schedules.run(schedule, store, client_of(store, statements), is_transfer)
+            schedules.run(schedule, store, client_of(store, statements, report), is_transfer)
         except Damage:
             failed.add(name)
     return failed
@@ -51,11 +55,15 @@ class TheSchedules(unittest.TestCase):
         shipped = " ".join(re.sub("--.*", "", page("examples/data/schema.sql")).split())
         self.assertEqual("; ".join(statements_of("data.md", "Tables")) + ";", shipped)
 
-    def test_each_recipe_passes_on_both_databases(self) -> None:
-        for store in postgresql(), mariadb():
+    def test_each_recipe_passes_on_each_database(self) -> None:
+        for store in postgresql, mariadb, mysql:
             for recipe in WRITE_ONE, WRITE_TWO, WRITE_BOTH:
-                with self.subTest(store.url, recipe=recipe):
-                    self.assertEqual(failures(store, recipe, recipe is WRITE_TWO), set())
+                with self.subTest(store.__name__, recipe=recipe):
+                    self.assertEqual(failures(store(), recipe, recipe is WRITE_TWO), set())
+
+    def test_the_transfer_passes_with_the_report_that_waits_for_a_standby(self) -> None:
+        (report,) = statements_of("data.md", "Wait for the standby")
+        self.assertEqual(failures(postgresql(), WRITE_TWO, True, report), set())
 
     def test_the_transfer_passes_at_stricter_isolation_levels(self) -> None:
         for level in "REPEATABLE READ", "SERIALIZABLE":
@@ -78,6 +86,21 @@ class TheSchedules(unittest.TestCase):
     def test_control_a_transfer_must_check_its_second_row(self) -> None:
         recipe = changed(WRITE_TWO, " AND version = :high_version", "")
         self.assertEqual(failures(postgresql(), recipe, True), {"stale target"})
+
+
+class MySql(unittest.TestCase):
+    def test_it_has_neither_the_type_nor_the_timeout_of_mariadb(self) -> None:
+        self.assertRaisesRegex(pymysql.Error, "near 'UUID", mysql().query,
+                               "CREATE TABLE other (id UUID)")
+        self.assertRaisesRegex(pymysql.Error, "Unknown system variable", mysql().query,
+                               MARIADB_TIMEOUT)
+
+    def test_a_connection_may_be_idle_again_after_its_transaction(self) -> None:
+        mysql().clear()
+        with mysql().connect(mysql().port) as db:
+            before = execute(db, "SELECT @@wait_timeout").fetchone()
+            self.assertEqual(attempt(db, WRITE_ONE, Order(1)), "declined")
+            self.assertEqual(execute(db, "SELECT @@wait_timeout").fetchone(), before)
 
 
 class WithAccounts(unittest.TestCase):
@@ -106,12 +129,14 @@ class AFrozenHolder(WithAccounts):
         wait_until(lambda: len(self.store.query(free)) >= 4, "the transactions time out")
         self.assertEqual(self.store.query(free), [(row, 100) for row in (2, 3, 4, 5)])
 
-    def test_it_loses_its_row_locks_on_mariadb(self) -> None:
-        with Bank(mariadb(), client_of(mariadb(), WRITE_ONE), is_transfer=False) as bank:
-            bank.stop_at_commit(Order(1))
-            rival = bank.start(Order(10))
-            wait_until(rival.done, "the transaction times out")
-            bank.expect_balance(90, rival)
+    def test_it_loses_its_row_locks_on_mariadb_and_mysql(self) -> None:
+        for store in mariadb, mysql:
+            with (self.subTest(store.__name__),
+                  Bank(store(), client_of(store(), WRITE_ONE), is_transfer=False) as bank):
+                bank.stop_at_commit(Order(1))
+                rival = bank.start(Order(10))
+                wait_until(rival.done, "the transaction times out")
+                bank.expect_balance(90, rival)
 
     def thaw_beside_a_rival(self, statements: list[str]) -> None:
         """Thaws a holder that has written one row, once a rival with `statements` waits for it."""

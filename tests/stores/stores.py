@@ -1,11 +1,12 @@
 """Starts each store on first use, and reads and changes its accounts without the code under test.
 
-The ports are fixed and nothing stops the servers, so this works only in the namespaces of `run`.
+The ports are fixed and nothing stops the stores, so this works only in the namespaces of `run`.
 """
 
 import contextlib
 import itertools
 import json
+import re
 import shutil
 import socket
 import subprocess
@@ -21,7 +22,7 @@ import psycopg
 import pymysql
 from botocore.client import BaseClient
 from live import wait_until
-from manual import PATIENCE, page
+from manual import DOCS, PATIENCE, page
 from redis import Redis
 
 HOST = "127.0.0.1"
@@ -31,7 +32,7 @@ _LOCK_DATABASES = itertools.count(1)
 
 
 def _start(command: str, probe: Callable[[], object], directory: str = "",
-           user: str | None = None) -> None:
+           user: str | None = None) -> subprocess.Popen[bytes]:
     """Returns once `probe` raises no exception."""
     assert Path("/proc/1/cmdline").read_text().count("stores/main.py"), "use tests/stores/run"
     with tempfile.NamedTemporaryFile() as log:
@@ -47,6 +48,7 @@ def _start(command: str, probe: Callable[[], object], directory: str = "",
             return False
 
         wait_until(is_ready, f"{command} is ready")
+    return server
 
 
 @dataclass
@@ -55,6 +57,7 @@ class SqlStore:
     connect: Callable[[int], Connection]
     url: str  # for SQLAlchemy, with {} for the port
     count_blocked: str
+    id_type: str = "UUID"
     # What the first write of an attempt contains, and what the request that makes it final does.
     write = rb"(?i)INSERT\s+INTO|SET\s+\W?(balance|version)"
     commit = rb"(?i)COMMIT\b"
@@ -62,7 +65,7 @@ class SqlStore:
     def __post_init__(self) -> None:
         self._db = self.connect(self.port)
         for statement in page("examples/data/schema.sql").split(";")[:-1]:
-            self.query(statement)
+            self.query(statement.replace("id UUID", f"id {self.id_type}"))
         self.query("ALTER TABLE account ADD fence BIGINT NOT NULL DEFAULT 0, ADD rating TEXT")
 
     def query(self, statement: str, *values: object) -> list[tuple]:
@@ -87,39 +90,69 @@ class SqlStore:
         return int(self.query(self.count_blocked)[0][-1])
 
 
-@cache
-def postgresql() -> SqlStore:
-    def connect(port: int) -> Connection:
-        return psycopg.connect(port=port, autocommit=True, prepare_threshold=None)
+def _postgresql_programs() -> Path:
+    return max(Path("/usr/lib/postgresql").glob("*/bin/initdb"),
+               key=lambda path: int(path.parts[-3])).parent
 
-    programs = max(Path("/usr/lib/postgresql").glob("*/bin/initdb"),
-                   key=lambda path: int(path.parts[-3])).parent
+
+def _connect_postgresql(port: int) -> Connection:
+    return psycopg.connect(port=port, autocommit=True, prepare_threshold=None)
+
+
+def run_postgresql(command: str) -> str:
+    """Runs a program of PostgreSQL in a new directory, and returns the directory."""
     directory = tempfile.mkdtemp()
     shutil.chown(directory, "postgres")
-    subprocess.run([programs / "initdb", "--no-sync", "--auth=trust", "data"], check=True,
-                   cwd=directory, user="postgres", stdout=subprocess.DEVNULL)
-    _start(f"{programs}/postgres -D data -F -h {HOST} -c unix_socket_directories="
-           " -c dynamic_shared_memory_type=mmap", lambda: connect(5432).close(), directory,
-           "postgres")
-    return SqlStore(5432, connect, f"postgresql+psycopg://{HOST}:{{}}",
+    subprocess.run(f"{_postgresql_programs()}/{command}".split(), check=True, cwd=directory,
+                   user="postgres", stdout=subprocess.DEVNULL)
+    return directory
+
+
+def start_postgresql(directory: str, port: int) -> subprocess.Popen[bytes]:
+    return _start(f"{_postgresql_programs()}/postgres -D data -F -h {HOST} -p {port}"
+                  " -c unix_socket_directories= -c dynamic_shared_memory_type=mmap",
+                  lambda: _connect_postgresql(port).close(), directory, "postgres")
+
+
+@cache
+def postgresql(port: int = 5432) -> SqlStore:
+    start_postgresql(run_postgresql("initdb --no-sync --auth=trust data"), port)
+    return SqlStore(port, _connect_postgresql, f"postgresql+psycopg://{HOST}:{{}}",
                     "SELECT count(*) FROM pg_locks WHERE NOT granted")
+
+
+def _connect_mysql(port: int, database: str | None = "bank") -> Connection:
+    return pymysql.connect(host=HOST, port=port, user="root", database=database, autocommit=True,
+                           ssl_disabled=True, client_flag=pymysql.constants.CLIENT.FOUND_ROWS)
+
+
+def _create_bank(port: int) -> None:
+    with _connect_mysql(port, None) as db:
+        db.query("CREATE DATABASE bank")
 
 
 @cache
 def mariadb() -> SqlStore:
-    def connect(port: int, database: str | None = "bank") -> Connection:
-        return pymysql.connect(host=HOST, port=port, database=database, autocommit=True,
-                               ssl_disabled=True, client_flag=pymysql.constants.CLIENT.FOUND_ROWS)
-
-    def create_database() -> None:
-        with connect(3306, None) as db:
-            db.query("CREATE DATABASE bank")
-
     _start(f"mariadbd --no-defaults --user=root --datadir={tempfile.mkdtemp()} --socket=socket"
            f" --skip-grant-tables --skip-ssl --bind-address={HOST} --innodb-log-file-size=8M",
-           create_database)
-    return SqlStore(3306, connect, f"mariadb+pymysql://root@{HOST}:{{}}/bank",
+           lambda: _create_bank(3306))
+    return SqlStore(3306, _connect_mysql, f"mariadb+pymysql://root@{HOST}:{{}}/bank",
                     "SHOW GLOBAL STATUS LIKE 'Innodb_row_lock_current_waits'")
+
+
+@cache
+def mysql() -> SqlStore:
+    program = DOCS.parent / "build/mysql/bin/mysqld"  # The one in PATH can be MariaDB's.
+    if not program.exists():
+        raise unittest.SkipTest("MySQL needs micromamba")
+    server = f"{program} --no-defaults --user=root --datadir={tempfile.mkdtemp()}"
+    subprocess.run([*server.split(), "--initialize-insecure"], check=True, capture_output=True)
+    _start(f"{server} --socket=socket --mysqlx=OFF --bind-address={HOST} --port=3307"
+           " --tls-version=", lambda: _create_bank(3307))  # The proxy must be able to read the SQL.
+    (id_type,) = re.findall(r"`(CHAR\(\d+\))`", page("data.md"))
+    return SqlStore(3307, _connect_mysql, f"mysql+pymysql://root@{HOST}:{{}}/bank",
+                    "SELECT count(DISTINCT requesting_thread_id)"
+                    " FROM performance_schema.data_lock_waits", id_type)
 
 
 class RedisStore:

@@ -1,6 +1,6 @@
 // transfer UUID FROM TO AMOUNT: moves money once, by the recipe of docs/data.md, and prints "paid"
 // or "declined". After a failure, run it again with the SAME UUID. It needs the tables of
-// schema.sql, REDLOCK_NODES, and libpq's variables, such as PGHOST.
+// schema.sql with the UPDATE privilege on both, REDLOCK_NODES, and libpq's variables (PGHOST etc.).
 //
 //     c++ -std=c++20 transfer.cc -o transfer $(pkg-config --cflags --libs redlock libpq)
 
@@ -14,6 +14,7 @@
 #include <memory>
 #include <stdexcept>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -21,7 +22,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-// One connection. Errors throw, and closing the connection rolls its transaction back.
+// One connection. Errors and warnings throw, and closing the connection rolls its transaction back.
 class database {
  public:
   struct reply {
@@ -31,7 +32,10 @@ class database {
 
   database() {
     if (PQstatus(connection_.get()) != CONNECTION_OK) fail();
+    PQsetNoticeReceiver(connection_.get(), keep_warning, &warning_);
   }
+  database(const database&) = delete;
+  database& operator=(const database&) = delete;
 
   reply run(const char* sql, const std::vector<std::string>& parameters = {}) {
     std::vector<const char*> values;
@@ -43,6 +47,8 @@ class database {
         PQclear);
     const ExecStatusType status = PQresultStatus(result.get());
     if (status != PGRES_COMMAND_OK && status != PGRES_TUPLES_OK) fail();
+    // A cancelled wait for a synchronous standby looks like a success, except for its warning.
+    if (!warning_.empty()) throw std::runtime_error(std::exchange(warning_, {}));
     reply found{std::string(PQcmdTuples(result.get())) == "1", {}};
     if (PQntuples(result.get()) == 0) return found;
     for (int column = 0; column < PQnfields(result.get()); ++column) {
@@ -54,6 +60,14 @@ class database {
  private:
   [[noreturn]] void fail() { throw std::runtime_error(PQerrorMessage(connection_.get())); }
 
+  static void keep_warning(void* warning, const PGresult* notice) {
+    const char* severity = PQresultErrorField(notice, PG_DIAG_SEVERITY_NONLOCALIZED);
+    if (severity != nullptr && std::string_view(severity) == "WARNING") {
+      *static_cast<std::string*>(warning) = PQresultErrorMessage(notice);
+    }
+  }
+
+  std::string warning_;
   std::unique_ptr<PGconn, decltype(&PQfinish)> connection_{PQconnectdb(""), PQfinish};
 };
 
@@ -106,8 +120,9 @@ std::string transfer(const std::string& operation, std::int64_t from_id, std::in
   const std::vector names{"account/" + std::to_string(from_id), "account/" + std::to_string(to_id)};
 
   for (int attempt = 0; attempt < 10; ++attempt) {
-    // The lock only saves retries, so nothing below needs to check held().
-    const auto lease = locks.acquire(names, {.wait = 30s});
+    // The lock only saves retries, so nothing below needs to check held(). max_hold frees it
+    // for other workers if the database falls silent.
+    const auto lease = locks.acquire(names, {.wait = 30s, .max_hold = 20s});
     if (!lease) throw std::runtime_error(lease.error().message());
     account_row from = read_account(db, from_id);
     account_row to = read_account(db, to_id);
@@ -122,7 +137,9 @@ std::string transfer(const std::string& operation, std::int64_t from_id, std::in
 
     // Write a refusal too: only the write shows that the reads were current.
     record(db, operation, fits ? "paid" : "declined", from, to);
-    const auto recorded = db.run("SELECT outcome FROM operation WHERE id = $1", {operation}).row;
+    // Unlike a SELECT, this waits until a synchronous standby has the outcome too.
+    const char* report = "UPDATE operation SET outcome = outcome WHERE id = $1 RETURNING outcome";
+    const auto recorded = db.run(report, {operation}).row;
     if (!recorded.empty()) return recorded[0];  // an earlier attempt may have decided
   }
   throw std::runtime_error("too many conflicts");

@@ -7,7 +7,7 @@ django.db.close_old_connections() before you retry after an error.
 
 from uuid import UUID
 
-from django.db import models, transaction
+from django.db import models, router, transaction
 
 
 class Account(models.Model):
@@ -34,15 +34,16 @@ class Store:
 
     def write(self, operation_id: UUID, outcome: str, *accounts: Account) -> str | None:
         """Takes every account that you read. Returns the recorded outcome, or None: read again."""
+        db = router.db_for_write(Account)  # atomic() and set_rollback() do not ask the router
         # `durable` raises inside another transaction, which might still roll back.
-        with transaction.atomic(durable=True):
-            operation, is_new = Operation.objects.get_or_create(
+        with transaction.atomic(using=db, durable=True):
+            operation, is_new = Operation.objects.using(db).get_or_create(
                 pk=operation_id, defaults={"outcome": outcome})
             if not is_new:
                 return operation.outcome
             for account in sorted(accounts, key=lambda each: each.pk):  # avoids deadlocks
-                unchanged = Account.objects.filter(pk=account.pk, version=account.version)
+                unchanged = Account.objects.using(db).filter(pk=account.pk, version=account.version)
                 if not unchanged.update(balance=account.balance, version=account.version + 1):
-                    transaction.set_rollback(True)
+                    transaction.set_rollback(True, using=db)
                     return None
         return outcome

@@ -1,6 +1,7 @@
 """A store for withdraw.py, with boto3 1.36 or later. Each account is one object.
 
-The object store must check If-Match and If-None-Match atomically with the write.
+The object store must check If-Match and If-None-Match atomically with the write. On Amazon S3,
+allow s3:ListBucket too, or the read of a missing object fails with AccessDenied, not NoSuchKey.
 """
 
 import json

@@ -17,6 +17,8 @@ def withdraw(lock: AbstractContextManager[object], store: Store, operation_id: U
              account_id: int, amount: int) -> str:
     """Returns "paid" or "declined".
 
+    Give the lock a max_hold, or a worker whose store falls silent blocks all others for ever.
+
     After an exception of the lock or the store, or a TimeoutError, the outcome is unknown. Call
     again with the SAME operation_id.
     """

@@ -1,7 +1,7 @@
 #!/bin/sh
 # Withdraws money once, by the recipe of docs/data.md. psql reads PGHOST and its other variables.
 #
-#     redlock run --wait 30s account/7 -- ./withdraw.sh UUID 7 AMOUNT
+#     redlock run --wait 30s --max-hold 20s account/7 -- ./withdraw.sh UUID 7 AMOUNT
 #
 # It prints "paid" or "declined". After a failure, run it again with the SAME UUID.
 set -eu
