@@ -124,7 +124,7 @@ class TheManual(unittest.TestCase):
         # upkeep_test.py and deploy_test.py have those of the shipped set-ups, except the two
         # that only call apt and kubectl rollout.
         pages = (ACCESS, RUNBOOK, PROCEDURES, REPLICATED, CLI)
-        self.assertEqual([sum(map(len, blocks.values())) for blocks in pages], [4, 8, 20, 4, 3])
+        self.assertEqual([sum(map(len, blocks.values())) for blocks in pages], [4, 8, 21, 4, 3])
 
     def test_a_stuck_lock_is_found_and_released(self) -> None:
         self.hold("nightly/report", "--fence")

@@ -7,6 +7,7 @@ Scripts stand in for ssh, scp, apt, systemd and the other commands that need roo
 import os
 import re
 import shlex
+import shutil
 import signal
 import subprocess
 import sys
@@ -24,7 +25,10 @@ STEPS = {int(heading[0]): blocks for heading, blocks in blocks_of("production.md
 
 # Each runs in the directory of a machine, and the other machines are beside that.
 STAND_INS = {
-    "scp": """for word; do shift; set -- "$@" "$(echo "$word" | sed 's|^\\(.*\\):|../\\1/|')"; done
+    "scp": """for word; do
+          [ ! -e "../${word%%:*}/unreachable" ] || exit 255
+          shift; set -- "$@" "$(echo "$word" | sed 's|^\\(.*\\):|../\\1/|')"
+        done
         cp "$@" """,
     "ssh": """cd "../$1"; shift; [ ! -e unreachable ] || exit 255
         exec sh -ec "$(printf %s "$*" | sed -e "s|/etc/|$PWD&|g; s/-o redis -g redis//" \\
@@ -48,10 +52,16 @@ class Master:
         self.name, self.home, self.port = name, home, free_port()
         self.etc = home / "etc/redis"
         self.process: subprocess.Popen[bytes] | None = None
+        self.install_debian()
+
+    def install_debian(self) -> None:
+        """Leaves a fresh machine at the same address."""
+        self.stop()
+        shutil.rmtree(self.home, ignore_errors=True)
         for directory in ("etc/redis", "etc/chrony", "etc/apt/apt.conf.d", "var/lib/redis",
                           "var/log/redis", "run/redis"):
-            (home / directory).mkdir(parents=True)
-        (home / "port").write_text(str(self.port))
+            (self.home / directory).mkdir(parents=True)
+        (self.home / "port").write_text(str(self.port))
 
     def start(self) -> None:
         settings = (self.etc / "redis.conf").read_text()
@@ -109,7 +119,11 @@ class Site(unittest.TestCase):
     def set_up_masters(cls) -> None:
         cls.sh("".join(STEPS[2]))
         for master in cls.masters:
-            cls.sh(shlex.join(["ssh", master.name, "".join(STEPS[3] + STEPS[4])]))
+            cls.set_up_machine(master)
+
+    @classmethod
+    def set_up_machine(cls, master: Master) -> None:
+        cls.sh(shlex.join(["ssh", master.name, "".join(STEPS[3] + STEPS[4])]))
 
     @classmethod
     def set_up_client(cls) -> str:

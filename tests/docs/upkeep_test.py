@@ -4,6 +4,7 @@
 BIN has redlock. A lease must survive each test.
 """
 
+import re
 import shlex
 import ssl
 import sys
@@ -12,7 +13,7 @@ import unittest
 from pathlib import Path
 
 from manual import blocks_of
-from production_site import STEPS, Site
+from production_site import STEPS, Master, Site
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 from live import wait_until
@@ -25,6 +26,7 @@ PAGE = blocks_of("procedures.md")
 ISSUE = STEPS[2][1]
 LOAD = FUNCTIONS + "".join(PAGE["Renew the certificates"])
 ADD, UPDATE, REVOKE = (FUNCTIONS + block for block in PAGE["Rotate a password"])
+CRON_JOB = STEPS[6][1].split(maxsplit=5)[5].replace("/usr/local/bin/report", "echo ran")
 DAY = 86_400
 
 
@@ -73,6 +75,14 @@ class Upkeep(Site):
         for master in self.masters:
             self.assertEqual(ssl.get_server_certificate(("127.0.0.1", master.port)),
                              (self.work / master.name / "tls.crt").read_text())
+
+    def as_operator(self, master: Master, script: str) -> str:
+        """Sets SERVER to a URI of admin.env. In production it has no port, which matters to
+        redis-cli, so an option supplies the port instead."""
+        nodes = self.sh(self.as_user("admin", 'echo "$REDLOCK_NODES"')).strip().split(",")
+        uri = nodes[self.masters.index(master)].replace(f":{master.port}?", "?")
+        script = script.replace("redis-cli ", f"redis-cli -p {master.port} ")
+        return self.sh(shlex.join(["env", f"SERVER={uri}", "timeout", "100", "sh", "-ec", script]))
 
     def test_a_revoked_password_stays_refused_through_renewals_and_repeated_steps(self) -> None:
         old = {user: self.password_of(user) for user in ("locker", "admin")}
@@ -161,9 +171,58 @@ class Upkeep(Site):
         self.assertEqual([round(seconds / DAY) for seconds in left], [730, 760, 790])
 
     def test_the_cron_job_finds_the_masters_and_runs_once(self) -> None:
-        job = STEPS[6][1].split(maxsplit=5)[5].replace("/usr/local/bin/report", "echo ran")
-        self.assertEqual([self.sh(job), self.sh(job)], ["ran\n", ""])
+        self.assertEqual([self.sh(CRON_JOB), self.sh(CRON_JOB)], ["ran\n", ""])
         self.assertEqual((self.root / "redlock.env").stat().st_mode & 0o777, 0o640)
+
+    def test_the_cron_job_runs_with_a_second_parameter_in_its_uris(self) -> None:
+        client = self.root / "redlock.env"
+        self.addCleanup(client.write_text, before := client.read_text())
+        after, uris = re.subn(r"\?fence_retention=\w+", r"\g<0>&ttl_limit=60s", before)
+        self.assertEqual(uris, 3)
+        client.write_text(after)
+        self.assertEqual(self.sh(CRON_JOB.replace("nightly/", "weekly/")), "ran\n")
+
+    def test_a_password_is_rotated_in_files_with_and_without_quotes(self) -> None:
+        files = self.work / "locker.env", self.root / "redlock.env"
+        shipped = re.search("(?m)^REDLOCK_NODES=('?)", files[0].read_text())[1]
+        for quote in "", "'", shipped:  # The other tests need the shipped form.
+            for file in files:
+                file.write_text(re.sub(r"(?m)^(REDLOCK_NODES=)'?(.*?)'?$", rf"\1{quote}\2{quote}",
+                                       file.read_text()))
+            before, old = [file.read_text() for file in files], self.password_of("locker")
+            self.sh(f"user=locker\n{ADD}{UPDATE}{REVOKE}")
+            new = self.password_of("locker")
+            self.assertEqual([self.logins("locker", p) for p in (old, new)], [0, 3])
+            self.assertEqual([file.read_text() for file in files],
+                             [text.replace(old, new) for text in before])
+
+    def test_step_2_stops_at_a_master_that_it_cannot_reach(self) -> None:
+        before = self.files("redis-3/*")
+        self.fail_halfway(ISSUE)
+        self.assertEqual(self.files("redis-3/*"), before)
+
+    def test_a_replacement_master_votes_and_has_the_current_passwords(self) -> None:
+        master, revoked = self.masters[0], self.password_of("watcher")
+        self.sh(f"user=watcher\n{ADD}{REVOKE}")
+        others = self.files("redis-[23]/*", "redis-[23]/etc/**/*")
+        master.install_debian()
+        self.sh(ISSUE.replace("redis-1 redis-2 redis-3", master.name))
+        self.set_up_machine(master)
+        master.start()
+        self.sh("".join(PAGE["Replace a master"]))
+        self.assertIn("\nredlock_voters 3\n",
+                      self.sh(self.as_user("locker", "redlock nodes --prometheus")))
+        self.assertEqual(self.files("redis-[23]/*", "redis-[23]/etc/**/*"), others)
+        self.assertIn("WRONGPASS", self.ask(master, None, "AUTH", "watcher", revoked))
+        self.assertEqual(self.ask(master, "watcher", "PING"), "PONG\n")
+
+    def test_the_loops_of_other_procedures_take_a_uri_of_admin_env(self) -> None:
+        master = self.masters[0]
+        (await_clock,) = PAGE["Recover from a fence that is ahead"]
+        self.as_operator(master, f"FENCE={(self.work / 'held').read_text()}{await_clock}")
+        self.addCleanup(self.ask, master, "admin", "CONFIG", "SET", "appendonly", "no")
+        self.ask(master, "admin", "CONFIG", "SET", "appendonly", "yes")
+        self.as_operator(master, PAGE["Declare a node durable"][0])
 
     def test_masters_that_are_full_of_counters_are_recovered(self) -> None:
         raise_limit, shorten = blocks_of("runbook.md")["Memory is nearly full"]
@@ -186,8 +245,7 @@ class Upkeep(Site):
             end
             return names"""
         for master in self.masters:
-            uri = f"rediss://admin:{self.password_of('admin')}@localhost:{master.port}"
-            self.sh(f"SERVER={shlex.quote(uri)}\n{raise_limit}{shorten}")
+            self.as_operator(master, raise_limit + shorten)
             self.assertCountEqual(self.ask(master, "admin", "EVAL", long_lived, "0").split(),
                                   ["ahead", "long"])
         self.sh(lock)
