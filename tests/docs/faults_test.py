@@ -40,9 +40,9 @@ def freeze_holder() -> str:
           for _ in $(seq 400); do if grep -q "$events" log; then break; fi; command sleep 0.1; done
           events=("${{events[@]:1}}")
         }}
-        exec 3>&1 >>log
+        touch log
         {TESTING["Freeze a holder"][0]}
-        sleep; cat log >&3""")
+        cat log""")
 
 
 def compare_sizes() -> str:

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""fault_test.py REDLOCK [TEST…]: `redlock fault` and `redlock sandbox --guarded`, on real servers."""
+"""fault_test.py REDLOCK [TEST…]: `redlock fault` and guarded sandboxes, on real servers."""
 
 import os
 import random
@@ -364,6 +364,16 @@ class Random(InASandbox):
                 process.stdout.close()
             self.assertEqual(process.wait(PATIENCE), status)
             self.expect_health(ports)
+
+    def test_it_reports_the_end_of_its_sandbox(self) -> None:
+        self.start("-n", "3")
+        process = subprocess.Popen([TOOL, "fault", "random", "--seed", "1", "--for", "1h"],
+                                   env=self.environment, text=True, stdout=subprocess.PIPE,
+                                   stderr=subprocess.PIPE)
+        process.stdout.readline()
+        self.doCleanups()
+        self.assertEqual((process.communicate(timeout=PATIENCE)[1], process.returncode),
+                         ("redlock: the sandbox has ended\n", 69))
 
 
 class TheEnd(unittest.TestCase):

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""random_workers_test.py REDLOCK SPAN_WORKER: two workers under `redlock fault random`, for 20 seeds.
+"""random_workers_test.py REDLOCK SPAN_WORKER: two workers under `redlock fault random`.
 
-Each seed has a sandbox, and all run at once for 90 s.
+Each of 20 seeds has a sandbox, and all run at once for 90 s.
 """
 
 import os

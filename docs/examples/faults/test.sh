@@ -1,4 +1,4 @@
-#!/bin/bash
+#!/usr/bin/env bash
 # test.sh WORKER [OPTION]: runs two workers through three faults, in a guarded sandbox.
 set -eu
 log=$REDLOCK_SANDBOX/workers.log

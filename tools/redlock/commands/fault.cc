@@ -31,7 +31,13 @@ class schedule_player {
   }
 
   void heal() {
-    if (has_faults_) inject({.verb = fault_verb::heal});
+    try {
+      if (has_faults_) inject({.verb = fault_verb::heal});
+    } catch (const failed& why) {
+      // No sandbox refuses `heal`, and there was one at the start.
+      throw why.code() == exit_code::usage ? failed(exit_code::unavailable, "the sandbox has ended")
+                                           : why;
+    }
   }
 
  private:

@@ -78,10 +78,11 @@ std::string reply_to(const std::string& request, const control_socket::handler& 
 std::string ask_sandbox(const std::string& request) {
   const char* const directory = std::getenv(sandbox_variable);
   if (directory == nullptr || *directory == '\0') {
-    throw failed(exit_code::usage,
-                 fmt::format("this is no sandbox ({} is not set): run your test with "
-                             "'redlock sandbox -- CMD'",
-                             sandbox_variable));
+    throw failed(
+        exit_code::usage,
+        fmt::format("this is no sandbox ({} is not set): run your test with "
+                    "'redlock sandbox -- CMD', or copy that variable from a sandbox's shell",
+                    sandbox_variable));
   }
   const descriptor sandbox = packet_socket(0);
   if (!address_control(sandbox, directory, ::connect)) {

@@ -48,7 +48,12 @@ unsigned server_number(const std::string& word) {
 }
 
 std::chrono::milliseconds delay_in(const std::string& word) {
-  const std::chrono::nanoseconds delay = parse_duration(word);
+  std::chrono::nanoseconds delay{0};
+  try {
+    delay = parse_duration(word);
+  } catch (const std::invalid_argument& why) {
+    throw std::invalid_argument(fmt::format("delay takes its DURATION first: {}", why.what()));
+  }
   if (delay > std::chrono::hours{1}) {
     throw std::invalid_argument("a delay must be at most 1h, but is " + to_text(delay));
   }
