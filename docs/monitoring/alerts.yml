@@ -123,8 +123,8 @@ groups:
         annotations:
           summary: "{{ $labels.node }} refuses writes, and so grants no locks: {{ $labels.code }}"
           action: >-
-            OOM: free memory or raise maxmemory, but keep noeviction. MISCONF: repair its disk.
-            NOREPLICAS: restore its replicas.
+            OOM: free memory or raise maxmemory, but neither flush it nor let it evict.
+            MISCONF: repair its disk. NOREPLICAS: restore its replicas.
 
       - alert: RedlockNodeDown
         expr: >-
@@ -166,7 +166,8 @@ groups:
         annotations:
           summary: "{{ $labels.node }} can give a lock two holders: {{ $labels.code }}"
           action: >-
-            Run `redlock doctor`. eviction: set maxmemory-policy to noeviction.
+            Run `redlock doctor`. eviction: give the locks a server of their own, since noeviction
+            would make a full cache or queue fail. restart_guard: see docs/your-redis.md.
             unlisted_sentinels: list all Sentinels in the URI.
             clock_rate: set chrony's maxslewrate to 3000 on servers and clients.
             lost_keys: the client's log names the resource; look for a flush or a forced release.
@@ -211,7 +212,9 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.node }} uses {{ $value | humanizePercentage }} of its memory"
-          action: "Free memory or raise maxmemory, but keep noeviction. Do not restart or flush it."
+          action: >-
+            Free memory or raise maxmemory, and do not restart or flush it. With noeviction, a full
+            master refuses locks. With any other policy it can evict them, so move them off a cache.
 
       - alert: RedlockClockOffset
         expr: >-

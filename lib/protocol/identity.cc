@@ -182,9 +182,10 @@ bool can_evict(const identity& who) noexcept {
 std::optional<node_warning> eviction_warning(const identity& who) {
   if (!can_evict(who)) return {};
   const std::string what = who.has_evicted ? "it has evicted keys" : "it can evict keys";
-  return node_warning{"eviction",
-                      what + ", so a lock can get two holders: change maxmemory-policy from " +
-                          who.eviction + " to noeviction"};
+  return node_warning{"eviction", what + ", so a lock can get two holders: maxmemory-policy is " +
+                                      who.eviction +
+                                      "; give the locks a server of their own, since noeviction "
+                                      "would make a full cache or queue fail (docs/your-redis.md)"};
 }
 
 std::optional<connect_error> eviction_error(const identity& who) {

@@ -165,9 +165,17 @@ std::string words_for(void (*apply)(setup&)) {
 }
 
 TEST(ValidateLock, SaysWhichNumbersDoNotGoTogether) {
-  EXPECT_EQ(words_for([](setup& s) { s.one.ttl = 2min; }),
-            "invalid argument: lock_options::ttl is 120 s, above 60 s: to hold a lock for longer, "
-            "renew it, or raise options::max_ttl on every client");
+  EXPECT_EQ(
+      words_for([](setup& s) { s.one.ttl = 2min; }),
+      "invalid argument: lock_options::ttl is 120 s, above 60 s: the lock renews itself, so "
+      "use a shorter one, and limit the hold with lock_options::max_hold; or raise "
+      "options::max_ttl on every client, which stops new locks for that long after a majority "
+      "restarts");
+  EXPECT_EQ(words_for([](setup& s) {
+              s.one.ttl = 2min;
+              s.one.renewal = renewal::manual();
+            }).find("max_hold"),
+            std::string::npos);
   EXPECT_EQ(words_for([](setup& s) { s.one.stop_margin = 7s; }),
             "invalid argument: lock_options::stop_margin of 7 s leaves no room for automatic "
             "renewal: with a ttl of 10 s, at most 6564 ms");

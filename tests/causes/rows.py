@@ -263,7 +263,8 @@ ROWS = [
     # The tool has no such option, and only warns.
     Row("evicts", orders("CONFIG SET maxmemory 1gb", "CONFIG SET maxmemory-policy allkeys-lru"),
         orders("CONFIG SET maxmemory-policy noeviction"), "allkeys-lru",
-        "set maxmemory-policy noeviction", "allkeys-lru -> .*maxmemory-policy noeviction",
+        "give the locks a server of their own",
+        "allkeys-lru -> give the locks a server of their own.*maxmemory-policy noeviction",
         prepare=lambda d: d.flags.append("--require-noeviction"),
         fails="acquire fenced votes lease leader"),
 
@@ -276,7 +277,7 @@ ROWS = [
     Row("replicas", lack_replicas, orders("CONFIG SET min-replicas-to-write 0"), "NOREPLICAS ",
         "restore the replicas", "NOREPLICAS .* -> restore its replicas",
         fails=f"{ALL_LOCKS} lease", on=EVERYWHERE, quick_on="standalone"),
-    Row("busy_script", run_endless_script, orders("SCRIPT KILL"), "BUSY ", "end the script",
+    Row("busy_script", run_endless_script, orders("SCRIPT KILL"), "BUSY ", "wait for the script",
         "BUSY .* -> .*SCRIPT KILL", masters=1, on=EVERYWHERE, quick_on="standalone"),
     Row("loading", lambda d: d.restart(SLOW_LOAD),
         Deployment.restart, "LOADING ", "wait",

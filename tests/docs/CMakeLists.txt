@@ -45,6 +45,9 @@ if(TARGET redlock_tool)
   set_tests_properties(docs_deploy PROPERTIES LABELS live)
   add_dependencies(live redlock_tool)
   redlock_tsan_options(TESTS docs_deploy)
+  # Its restarts wait for guards, so only the stage `maintenance` runs those.
+  docs_test(your_redis ${here}/your_redis_test.py $<TARGET_FILE:redlock_tool>
+    ASharedServer AHostedServer)
   docs_test(faults ${here}/faults_test.py $<TARGET_FILE:redlock_tool> $<TARGET_FILE:example_worker>)
   docs_test(example_partitions
     ${here}/partitions_test.sh $<TARGET_FILE:redlock_tool> $<TARGET_FILE:example_partitions>)

@@ -55,6 +55,19 @@ class TheTool(unittest.TestCase):
         self.assertRegex(self.sh(wrong), r"\A.*held by.*\npublish\n\Z")
         self.assertRegex(self.sh(right), r"\A.*held by.*\n\Z")
 
+    def test_each_row_for_flock_runs_its_command_and_a_flag_of_flock_names_ours(self) -> None:
+        rows = re.findall(r"(?m)^\| `flock (.*?)`.* \| `(redlock .*)` \|", PAGE)
+        self.assertEqual(len(rows), 5)
+        for theirs, ours in rows:
+            expected = "report\n" * theirs.count("cmd")
+            self.assertEqual(self.sh(ours.replace("cmd", "report")), expected)
+        for words, advice in (("-n job report", "only with --wait"), ("-xn job report", "--shared"),
+                              ("-w 10 job -- report", "--wait 10s"), ("-w10 job report", "--wait"),
+                              ("--timeout=5 job report", "--wait"), ("-s job report", "--shared"),
+                              ("job -c report", "-- sh -c"), ("--nonblock job report", "--wait")):
+            self.assertRegex(self.sh(f"redlock run {words} || echo $?"),
+                             rf"\Aredlock: unknown option .*flock.*{advice}.*\n.*\n64\n\Z")
+
     def test_quiet_hides_the_warnings_about_nodes_except_lost_keys(self) -> None:
         unguarded = os.environ["REDLOCK_NODES"].replace("durable=1", "restart_guard=0")
         run = f"REDLOCK_NODES='{unguarded}' redlock run"

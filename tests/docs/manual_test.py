@@ -124,7 +124,7 @@ class TheManual(unittest.TestCase):
         # upkeep_test.py and deploy_test.py have those of the shipped set-ups, except the two
         # that only call apt and kubectl rollout.
         pages = (ACCESS, RUNBOOK, PROCEDURES, REPLICATED, CLI)
-        self.assertEqual([sum(map(len, blocks.values())) for blocks in pages], [4, 8, 21, 4, 3])
+        self.assertEqual([sum(map(len, blocks.values())) for blocks in pages], [4, 8, 21, 4, 4])
 
     def test_a_stuck_lock_is_found_and_released(self) -> None:
         self.hold("nightly/report", "--fence")
@@ -273,10 +273,11 @@ class TheManual(unittest.TestCase):
             text = re.sub("/usr/(local/)?bin/", "", text)
             return text.replace("/etc/redlock", str(self.scratch))
 
-        (once,), (cron,), (steps,) = CLI.values()
+        (once,), (cron,), _, (steps,) = CLI.values()
         self.assertIn("report", self.sh(local(once), nodes_for("locker")))
         self.assertIn("step-two", self.sh(steps, nodes_for("locker")))
         limited = nodes_for("locker", "ttl_limit=10s")
+        cron = cron.replace("--ttl 30s", "")  # as the page says for such a limit
         self.assertEqual(self.as_cron(cron, limited), "report\n")
         self.assertEqual(self.as_cron(cron, limited), "")
         unit = re.search(r"^ExecStart=((?:.*\\\n)*.*)", page("cli.md"), re.M)[1]

@@ -1,5 +1,5 @@
 # awk -v out=FILE -f recipes.awk PAGE…: writes a program for recipes_test.py, from the C++ blocks
-# that take a lock from `locks`. Its argument is the heading of the block to run. Without one, it
+# that use `locks`. Its argument is the heading of the block to run. Without one, it
 # lists the headings. A block's work() prints "working", waits for a line, and throws unless it is
 # empty.
 
@@ -14,7 +14,7 @@
     add("Asio coroutine", "asio::io_context io;\n" \
         "asio::co_spawn(io, in_a_coroutine(locks), asio::detached);\nio.run();\n")
     add("Asio callback", "asio::io_context io;\nwith_a_callback(locks, io);\nio.run();\n")
-  } else if (block ~ /locks\.(acquire|with)/) {
+  } else if (block ~ /locks\.(acquire|with|inspect)/) {
     add(heading, block)
   }
 }

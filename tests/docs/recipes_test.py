@@ -15,7 +15,7 @@ import unittest
 from pathlib import Path
 
 import yaml
-from manual import DOCS, PATIENCE, Server, blocks_of, page
+from manual import DOCS, PATIENCE, Server, ask, blocks_of, page
 
 if len(sys.argv) < 2:
     sys.exit(__doc__)
@@ -86,6 +86,11 @@ class ACppRecipe(OnHosts):
         self.expect(first, 0, r"\A\Z")
         self.expect(self.start(*nightly), 0, r"\A\Z")
 
+    def test_inspect_names_the_holder(self) -> None:
+        self.expect(self.start(RECIPES, "Show who holds it"), 0, "no holder")
+        self.at_work(self.sh(f"redlock run --label desk-7 invoice/42 -- sh -c '{WORK}'"))
+        self.expect(self.start(RECIPES, "Show who holds it"), 0, "held by desk-7")
+
     def test_no_example_pays_with_only_a_lock(self) -> None:
         files = [DOCS.parent / "README.md", *DOCS.glob("*.md"), *DOCS.glob("examples/*.*")]
         paying = [file.name for file in files if re.search(rb'\("pa(y|id)', file.read_bytes())]
@@ -96,9 +101,32 @@ class APeriodicJob(OnHosts):
     def cron(self) -> str:
         return CLI["Run a cron job on one host"][0].partition("* * * ")[2]
 
+    def minutely(self) -> str:
+        return CLI["A job that runs every minute"][0].removeprefix("* * * * * ")
+
     def cronjob(self) -> str:
         block = re.search("### A Kubernetes CronJob.*?```yaml(.*?)```", page("cli.md"), re.S)[1]
         return shlex.join(yaml.safe_load(block)["command"])
+
+    def test_each_crontab_line_runs_its_job_on_one_host(self) -> None:
+        for name in "report", "sync-orders":
+            self.program(name, WORK)
+        for job in self.cron(), self.minutely():
+            first = self.at_work(self.sh(job))
+            self.expect(self.sh(job), 0, r"\A\Z")
+            self.expect(first, 0, r"\A\Z")
+            self.expect(self.sh(job), 0, r"\A\Z")
+
+    def test_the_lock_of_a_run_that_has_ended_in_time_is_free_in_the_next_minute(self) -> None:
+        period, ttl = (int(re.search(rf"{flag} (\d+)s", self.minutely())[1])
+                       for flag in ("--once-per", "--ttl"))
+        self.assertLess(period + ttl, 60)
+        self.program("sync-orders", "")
+        self.expect(self.sh(self.minutely()), 0, r"\A\Z")
+        for server in SERVERS:
+            self.assertLessEqual(int(ask(server.port, "PTTL", "redlock:orders/sync")), ttl * 1000)
+        self.lose_quorum()
+        self.expect(self.sh(self.minutely()), 69, "no quorum")
 
     def test_the_retry_of_a_failed_cronjob_runs_the_job(self) -> None:
         self.program("report", "echo failed; exit 3")

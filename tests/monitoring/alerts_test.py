@@ -5,7 +5,9 @@ There, all applications are in one job, and each target has a label `node`. Prom
 lets a metric keep its own `node`; without honor_labels, that becomes `exported_node`.
 """
 
+import json
 import re
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -28,6 +30,20 @@ def in_kubernetes(tests: str, application_label: str, honors_labels: bool) -> st
     return re.sub(r"(series: '\w+)\{(.*?)\}", relabel, tests)
 
 
+def check_silencing(scratch: str) -> None:
+    """The command of docs/your-redis.md must silence the warning restart_guard, and no other."""
+    page = (RULES.parents[1] / "your-redis.md").read_text(encoding="utf-8")
+    shutil.copy(RULES, scratch)
+    subprocess.run(re.findall(r"(?m)^    (sed .*)", page), shell=True, cwd=scratch, check=True)
+    series = [{"series": f'redlock_node_warning{{node="n1",code="{code}"}}', "values": "1x9"}
+              for code in ("restart_guard", "eviction")]
+    firing = {"expr": 'count by (code) (ALERTS{alertstate="firing"})', "eval_time": "5m",
+              "exp_samples": [{"labels": '{code="eviction"}', "value": 1}]}
+    test = {"interval": "1m", "input_series": series, "promql_expr_test": [firing]}
+    Path(scratch, "silenced").write_text(json.dumps({"rule_files": [RULES.name], "tests": [test]}))
+    subprocess.run(["promtool", "test", "rules", "silenced"], cwd=scratch, check=True)
+
+
 def main() -> None:
     tests = (HERE / "alerts_test.yml").read_text(encoding="utf-8")
     tests = re.sub(r"rule_files: .*", f"rule_files: ['{RULES}']", tests)
@@ -41,6 +57,7 @@ def main() -> None:
         "service_monitor": in_kubernetes(tests, "service", honors_labels=False),
     }
     with tempfile.TemporaryDirectory() as scratch:
+        check_silencing(scratch)
         for name, text in variants.items():
             Path(scratch, name).write_text(text, encoding="utf-8")
         sys.exit(subprocess.call(["promtool", "test", "rules", *variants], cwd=scratch))

@@ -75,7 +75,7 @@ def test_every_time_refuses_what_is_no_duration(locks, function, option):
 
 @pytest.mark.parametrize(("function", "options", "message"), [
     ("lock", {"ttl": 0}, "^ttl must be above 0"),
-    ("lock", {"ttl": 61}, "^ttl is 61 s, above 60 s: .* raise max_ttl"),
+    ("lock", {"ttl": 61}, "^ttl is 61 s, above 60 s: .* with max_hold; or raise max_ttl"),
     ("lock", {"renew_every": 1e-12}, "renew_every must be at least 1 ms"),
     ("lock", {"max_hold": Fraction(1, 2)}, "^max_hold must be .* but is 500 ms"),
     ("lock", {"min_validity": 20}, r"\(min_validity\)"),

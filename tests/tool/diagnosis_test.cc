@@ -26,6 +26,7 @@ std::vector<node_report> sound(std::size_t count) {
     all[i].host = "10.0.0." + n;
     all[i].info = {{"run_id", n},
                    {"role", "master"},
+                   {"master_replid", n},
                    {"redis_mode", "standalone"},
                    {"maxmemory_policy", "noeviction"},
                    {"aof_enabled", "1"}};
@@ -138,7 +139,7 @@ TEST(a_diagnosis, gives_no_order_for_a_server_of_the_wrong_kind) {
   for (const finding& f : found) EXPECT_TRUE(f.fix.starts_with("likely causes: ")) << f.fix;
 }
 
-TEST(a_diagnosis, leaves_each_change_of_the_list_to_the_runbook) {
+TEST(a_diagnosis, leaves_each_change_of_the_list_to_its_procedure) {
   std::vector<node_report> all = sound(4);
   all[1].info["run_id"] = "0";
   all[1].host = all[0].host;
@@ -147,7 +148,7 @@ TEST(a_diagnosis, leaves_each_change_of_the_list_to_the_runbook) {
   const std::vector<finding> found = diagnose(all, standalone(4), all_voting(4), {});
   EXPECT_EQ(found.size(), 5U);
   for (const finding& f : found)
-    EXPECT_TRUE(f.fix.ends_with("follow \"Change the node list\" in the runbook")) << f.fix;
+    EXPECT_TRUE(f.fix.ends_with("follow docs/procedures.md#change-the-node-list")) << f.fix;
 }
 
 TEST(a_diagnosis, begins_with_the_reason_why_a_node_has_no_vote) {

@@ -37,5 +37,17 @@ TEST(the_headroom, of_memory_ends_at_80_percent_of_a_known_limit) {
   EXPECT_FALSE(warns({{"total_system_memory", "1000"}}));
 }
 
+TEST(the_headroom, of_an_evicting_server_is_not_said_to_end_in_refusals) {
+  const auto said = [](const char* policy) {
+    node_report n;
+    n.info = {{"used_memory", "999"}, {"maxmemory", "1000"}, {"maxmemory_policy", policy}};
+    return diagnose_headroom({n}, {}).at(0).what;
+  };
+  EXPECT_TRUE(said("noeviction").ends_with("grants no locks when that is full"));
+  for (const char* policy : {"allkeys-lru", "volatile-ttl", ""}) {
+    EXPECT_TRUE(said(policy).ends_with("may evict locks when that is full")) << policy;
+  }
+}
+
 }  // namespace
 }  // namespace redlock::tool

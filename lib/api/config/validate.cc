@@ -194,20 +194,25 @@ result<void> check_ranges(const lock_options& o, option_scope option) {
 
 }  // namespace
 
-result<void> check_ttl(const options& o, nanoseconds ttl, const subject& name) {
+result<void> check_ttl(const options& o, nanoseconds ttl, const subject& name,
+                       std::optional<option_name> max_hold) {
   const nanoseconds most = longest_ttl(o);
   if (ttl <= nanoseconds{0}) return must_be(name, "above 0 and at most " + shown(most), shown(ttl));
   if (ttl <= most) return {};
   const std::string above = name.text() + " is " + shown(ttl) + ", above ";
+  const std::string shorter =
+      max_hold ? "the lock renews itself, so use a shorter one, and limit the hold with " +
+                     max_hold->text()
+               : "use a shorter one, since renewal keeps a lock for any time";
   if (const auto e = std::ranges::find(o.nodes, most, &endpoint::ttl_limit); e != o.nodes.end()) {
-    return wrong(above + "the ttl_limit of " + e->name() + ", " + shown(most) +
-                 ": use a shorter one, since renewal keeps a lock for any time");
+    return wrong(above + "the ttl_limit of " + e->name() + ", " + shown(most) + ": " + shorter);
   }
   if (o.max_ttl != default_max_ttl) {
     return wrong(above + manager_option("max_ttl").text() + ", " + shown(most));
   }
-  return wrong(above + shown(most) + ": to hold a lock for longer, renew it, or raise " +
-               manager_option("max_ttl").text() + " on every client");
+  return wrong(above + shown(most) + ": " + shorter + "; or raise " +
+               manager_option("max_ttl").text() +
+               " on every client, which stops new locks for that long after a majority restarts");
 }
 
 result<void> check_options(const options& o) {
@@ -229,7 +234,8 @@ result<void> check_options(const options& o) {
 
 result<void> check_lock_options(const options& all, const lock_options& one, core::lock_mode mode,
                                 option_scope option) {
-  if (auto ok = check_ttl(all, one.ttl, option("ttl")); !ok) return ok;
+  const auto max_hold = one.renewal.is_manual() ? std::nullopt : std::optional(option("max_hold"));
+  if (auto ok = check_ttl(all, one.ttl, option("ttl"), max_hold); !ok) return ok;
   if (auto ok = check_ranges(one, option); !ok) return ok;
   if (one.policy == retry_policy::custom && one.retry_pause == nullptr) {
     return must_be(option("retry_pause"), "set for retry_policy::custom", "null");

@@ -4,6 +4,7 @@
 #ifndef REDLOCK_LIB_API_CONFIG_VALIDATE_H
 #define REDLOCK_LIB_API_CONFIG_VALIDATE_H
 
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -18,7 +19,9 @@ namespace redlock::detail {
 [[nodiscard]] result<void> check_options(const options& o);
 
 // `name` is what the message calls the TTL.
-[[nodiscard]] result<void> check_ttl(const options& o, nanoseconds ttl, const subject& name);
+// `max_hold` is the option to suggest instead of a long TTL, if the lock renews itself.
+[[nodiscard]] result<void> check_ttl(const options& o, nanoseconds ttl, const subject& name,
+                                     std::optional<option_name> max_hold = {});
 
 // Checks each option of one lock by itself. `option` is the struct in which the user has set them.
 [[nodiscard]] result<void> check_lock_options(const options& all, const lock_options& one,

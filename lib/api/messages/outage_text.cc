@@ -52,12 +52,12 @@ std::string describe_guards(std::span<const node_answer> nodes, const votes& all
                             bool is_for_waiter) {
   std::vector<std::chrono::nanoseconds> ends;
   bool have_all_started = true;
-  bool may_be_throw_away = true;
+  bool may_be_first_try = true;
   for (const node_answer& n : nodes) {
     if (!ends_by_itself(n.answer, n.left) || recurs(n.cause)) continue;
     ends.push_back(n.left);
     have_all_started = have_all_started && n.cause.no_vote == no_vote_reason::restarted;
-    may_be_throw_away = may_be_throw_away && is_local_node(n.node) && !n.cause.had_quorum;
+    may_be_first_try = may_be_first_try && is_local_node(n.node) && !n.cause.had_quorum;
   }
   const std::size_t missing = missing_votes(all);
   if (missing == 0 || ends.size() < std::max<std::size_t>(all.faults, missing)) return {};
@@ -76,8 +76,8 @@ std::string describe_guards(std::span<const node_answer> nodes, const votes& all
   }
   // With remote servers, or a manager that has worked, this may be a real outage, in which the
   // advice would admit a second holder. Only standalone nodes are guarded as "restarted".
-  if (may_be_throw_away && !has_news)
-    text += "; throw-away servers can take ?restart_guard=0 at the risk of a second holder";
+  if (may_be_first_try && !has_news)
+    text += "; ?restart_guard=0 skips this, if a second holder would only waste work";
   return text;
 }
 

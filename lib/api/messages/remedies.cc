@@ -55,7 +55,7 @@ advice advice_for(node_trouble t, answer a) {
     case permission:
       return or_doctor(order("complete the user's ACL"));
     case protected_mode:
-      return order("set a password on the server");
+      return order("set a password on the server and in all its clients");
     case wrong_uri:
       return likely("a wrong URI");
     case too_old:
@@ -63,13 +63,13 @@ advice advice_for(node_trouble t, answer a) {
     case missing_command:
       return or_doctor(likely("rename-command, a proxy"));
     case evicts:
-      return order("set maxmemory-policy noeviction");
+      return order("give the locks a server of their own, with maxmemory-policy noeviction");
     case max_clients:
       return order("close idle connections or raise maxclients");
     case loading:
       return order("wait");
     case busy_script:
-      return order("end the script, or wait for it");
+      return order("wait for the script, or have its owner end it");
     case memory:
       return order("free memory or raise maxmemory");
     case persistence:
@@ -101,7 +101,7 @@ advice advice_for_timeout(const answer_cause& cause) {
 
 advice advice_for_guard(const answer_cause& cause) {
   if (cause.no_vote == no_vote_reason::unverified)
-    return order("allow a complete INFO, or each new client waits again");
+    return order("allow a complete INFO, or each new client waits again (docs/your-redis.md)");
   if (cause.no_vote == no_vote_reason::clock_stepped)
     return likely("a step of the server's clock, a lag of the client's clock");
   const bool has_fault = cause.scope == trouble_scope::marker ||

@@ -20,7 +20,10 @@ class standalone final : public deployment {
               "the promotion record: " + server.record_error};
     }
     if (status.reason == no_vote_reason::promoted && !server.who.has_ids())
-      return {.scope = trouble_scope::marker, .evidence = "its INFO lacks master_replid"};
+      return {
+          .scope = trouble_scope::marker,
+          .evidence =
+              "its INFO lacks master_replid, and each new client waits again (docs/your-redis.md)"};
     if (status.reason != no_vote_reason::restarted || server.not_durable.empty()) return {};
     return {.evidence = "durable=1 is disregarded because " + server.not_durable +
                         "; remove that flag first"};

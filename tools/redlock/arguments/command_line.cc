@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <charconv>
 #include <concepts>
 #include <functional>
@@ -51,6 +52,26 @@ bool may_be_secret(std::string_view word) {
 // An option without the value that may be attached to it, as in -aPASSWORD or --url=URI.
 std::string option_name(const std::string& word) {
   return word.substr(0, word.starts_with("--") ? word.find_first_of("=: ") : 2);
+}
+
+// What `run` has in place of this option of flock(1); empty for any other word.
+std::string_view instead_of_flock(const std::string& option) {
+  constexpr auto known = std::to_array<std::pair<std::string_view, std::string_view>>({
+      {"-n --nb --nonblock --nonblocking", "leave it out, since run waits only with --wait"},
+      {"-w --timeout", "use --wait, with a unit, as in --wait 10s"},
+      {"-s", "use --shared"},
+      {"-x -e --exclusive", "leave it out, since a lock is exclusive without --shared"},
+      {"-c --command", "use -- sh -c 'COMMAND'"},
+      {"-u --unlock", "use 'redlock acquire' and 'redlock release'"},
+      {"-o --close",
+       "leave it out, since the command's daemons keep the lock only with --wait-for-children"},
+      {"-F --no-fork", "leave it out, since redlock must stay to renew the lock"},
+      {"--verbose", "leave it out, since run reports why it has no lock unless it has --quiet"},
+  });
+  for (const auto& [names, ours] : known) {
+    if (fmt::format(" {} ", names).find(' ' + option + ' ') != std::string::npos) return ours;
+  }
+  return {};
 }
 
 std::string needs_one_resource(std::string_view option, const run_request& r) {
@@ -385,7 +406,7 @@ class command_line {
     add_guards(app, r->nodes);
     app.add_value(
         "--sizes", "LIST", [r](const std::string& s) { r->sizes = parse_sizes(s); },
-        "Measure only these numbers of nodes, such as 3,5,7");
+        "Measure only these numbers of nodes, separated by commas, such as 3,5,7");
     add_duration(app, "--for", r->span, "Length of each measurement");
     app.add_value(
         "--at-once", "N", [r](const std::string& s) { r->at_once = parse_number(s, 10'000); },
@@ -457,7 +478,8 @@ class command_line {
         "  disconnect N...      Close a route's open connections\n"
         "  heal                 Undo all faults, and keep the routes\n"
         "  random               Inject random faults, print them, and then heal\n\n"
-        "Exit status: 0 it has taken effect; 64 usage, or no sandbox; 69 a server did not start; "
+        "Exit status: 0 it has taken effect; 64 usage, or no sandbox; 69 a server did not start, "
+        "or the sandbox has ended; "
         "128+n interrupted by signal n.");
     app.add_value(
         "--route", "NAME", [route](const std::string& s) { *route = s; },
@@ -535,10 +557,16 @@ class command_line {
   // Those that were named, and the words before "--".
   strings left_over() {
     for (auto& word : chosen().remaining()) {
-      if (word.starts_with('-')) refuse(fmt::format("unknown option {}", option_name(word)));
+      if (word.starts_with('-')) refuse_option(option_name(word));
       resources_.push_back(std::move(word));
     }
     return std::exchange(resources_, {});
+  }
+
+  [[noreturn]] void refuse_option(const std::string& name) const {
+    const std::string_view ours = chosen().name() == "run" ? instead_of_flock(name) : "";
+    refuse(fmt::format("unknown option {}{}{}", name,
+                       ours.empty() ? "" : ", which is flock's: ", ours));
   }
 
   strings left_over_and_behind() {

@@ -47,16 +47,22 @@ std::string flush_note(const node_report& n) {
   if (n.flushes.empty()) return {};
   return fmt::format(
       "Note: {} has run {} since its start. A flush that includes the locks' database can give a "
-      "lock two holders, so deny it to every application.\n",
+      "lock two holders, so give the locks a database of their own, and let no application run "
+      "FLUSHALL.\n",
       printable(n.node), fmt::join(n.flushes, " and "));
+}
+
+bool changes_server(const finding& f) {
+  return f.fix.find(" CONFIG SET ") != f.fix.npos || f.fix.find(" ACL SETUSER ") != f.fix.npos;
 }
 
 // These are only `weak`, since scripts rely on the exit code of a check with these flags.
 void add_guards_that_are_off(std::vector<finding>& to, const options& o) {
   const auto add = [&to](const char* flag, const char* event) {
-    to.push_back({severity::weak, guard_off_finding, "",
-                  fmt::format("with {}, {} can give a lock two holders", flag, event),
-                  "leave this guard on in every client, unless these are throw-away servers"});
+    to.push_back(
+        {severity::weak, guard_off_finding, "",
+         fmt::format("with {}, {} can give a lock two holders", flag, event),
+         "leave this guard on in every client, unless a second holder would only waste work"});
   };
   if (!o.restart_guard) add("--no-restart-guard", "a restart or failover");
   if (!o.clock_guard) add("--no-clock-guard", "a clock that jumps forward");
@@ -110,6 +116,9 @@ examination examine_nodes(const options& o) {
   found.insert(std::ranges::find(found, std::string(), &finding::node), of_headroom.begin(),
                of_headroom.end());
   for (const node_report& n : all) remark += flush_note(n);
+  if (std::ranges::any_of(found, changes_server)) {
+    remark += "If your provider denies CONFIG or ACL, use its console; see docs/your-redis.md.\n";
+  }
   remark +=
       "doctor cannot see other clients' node lists: compare a different one with --change-to.";
   return {std::move(found), std::move(remark)};

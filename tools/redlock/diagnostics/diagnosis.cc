@@ -24,11 +24,17 @@ using std::chrono::nanoseconds;
 
 constexpr const char* clock_fix =
     "run chrony with maxslewrate 3000 on all servers and clients; never step the clock of a "
-    "running server, but follow \"Correct a server's clock\" in the runbook";
+    "running server, but follow docs/procedures.md#correct-a-servers-clock";
+
+constexpr const char* restart_guard_fix =
+    "remove it from the URI, unless a second holder would only waste work; see docs/your-redis.md";
+constexpr const char* hidden_info_fix =
+    "if you cannot change that, keep the clients running, or give short-lived ones a wait of 15 s "
+    "and all clients ttl_limit=10s; see docs/your-redis.md";
 
 // Clients with lists that differ too much do not exclude each other.
 std::string by_list_change(std::string_view aim) {
-  return fmt::format("to {}, follow \"Change the node list\" in the runbook", aim);
+  return fmt::format("to {}, follow docs/procedures.md#change-the-node-list", aim);
 }
 
 std::string field(const std::map<std::string, std::string>& of, const std::string& name) {
@@ -184,12 +190,12 @@ class diagnosis {
     if (!entry_of(n).restart_guard) {
       add(severity::unsafe, "restart_guard", n,
           "has restart_guard=0: a restart or failover can give a lock two holders",
-          "remove it from the URI, unless this is a throw-away server");
+          restart_guard_fix);
     }
     const auto mismatch = std::ranges::find(seen.warnings, "ttl_limit", &node_warning::code);
     if (mismatch == seen.warnings.end()) return;
     add(severity::unsafe, "ttl_limit", n, mismatch->text,
-        "follow \"Change the TTL limit\" in the runbook; the finding outlasts its cause by a "
+        "follow docs/procedures.md#change-the-ttl-limit; the finding outlasts its cause by a "
         "minute");
   }
 
@@ -245,12 +251,12 @@ class diagnosis {
     if (policy.empty() && !n.info.empty()) {
       add(severity::weak, "eviction", n,
           "does not tell whether it drops locks when memory is short",
-          "make sure that it evicts no keys");
+          "look up its eviction policy, since hosted servers often evict by default; see "
+          "docs/your-redis.md");
     }
     if (policy.empty() || policy == "noeviction") return;
-    add(severity::unsafe, "eviction", n,
-        "may drop locks when memory is short: maxmemory-policy is " + policy,
-        config_fix(n.client, "maxmemory-policy noeviction"));
+    found_.push_back(eviction_finding(policy, n.client));
+    found_.back().node = n.node;
   }
 
   // A node without the flag needs no persistence, since its guard covers what it may forget.
@@ -282,7 +288,8 @@ class diagnosis {
     add(severity::weak, "full_coverage", n,
         fmt::format("stops voting while any shard has no master: {} is yes", full_coverage_setting),
         config_fix(n.client, std::string(full_coverage_setting) + " no") +
-            "; also on its replicas");
+            "; also on its replicas. The cluster then serves a part of its other data in an outage "
+            "too");
   }
 
   void check_clock(const node_report& n) {
@@ -399,6 +406,12 @@ class diagnosis {
       case no_vote_reason::restarted:
         return add(severity::weak, "fresh", n, "has just started, and " + left, "wait");
       case no_vote_reason::promoted:
+        if (!n.info.empty() && !n.info.contains("master_replid")) {
+          return add(severity::weak, "promoted", n,
+                     "does not show its master_replid, and has no vote for " +
+                         guard_text(guarded_ttl(n)) + " after each connection",
+                     hidden_info_fix);
+        }
         return add(severity::weak, "promoted", n, "may have been a replica, and " + left,
                    seen.cause.scope != detail::trouble_scope::marker ? "wait"
                    : seen.cause.trouble == node_trouble::permission
@@ -408,7 +421,7 @@ class diagnosis {
         return add(severity::weak, "unverified", n,
                    "does not show its run_id, role and uptime, and has no vote for " +
                        guard_text(guarded_ttl(n)) + " after each connection",
-                   "allow a complete INFO");
+                   std::string("allow a complete INFO; ") + hidden_info_fix);
       case no_vote_reason::clock_stepped:
         if (has_unsafe(n, "clock") || is_any_clock_behind()) return;
         return add(severity::unsafe, "clock", n, "has a clock that is ahead, and " + left,
@@ -541,6 +554,16 @@ std::string acl_fix(const std::string& client, const std::string& user, const st
                      is_sentinel ? "SENTINEL FLUSHCONFIG" : "ACL SAVE or CONFIG REWRITE");
 }
 
+// The command is last, since it can be pasted with its comment.
+finding eviction_finding(const std::string& policy, const std::string& client) {
+  return {severity::unsafe, "eviction", "",
+          "may drop locks when memory is short: maxmemory-policy is " + policy,
+          "give the locks a server of their own; see docs/your-redis.md. Without eviction, a full "
+          "server "
+          "refuses the writes of a cache or queue too, so only if it has no such data: " +
+              config_fix(client, "maxmemory-policy noeviction")};
+}
+
 finding connection_finding(const std::string& error, node_trouble cause, const contact& to,
                            const detail::announcement* announced) {
   finding f{severity::unsafe, "unreachable", "", detail::plain_error(error),
@@ -579,7 +602,7 @@ std::vector<finding> diagnose_limits(const listed_nodes& from, const listed_node
     if (!n.where.restart_guard) {
       found.push_back({severity::unsafe, "restart_guard", n.where.name(),
                        "has restart_guard=0: a restart or failover can give a lock two holders",
-                       "remove it from the URI, unless this is a throw-away server"});
+                       restart_guard_fix});
     }
     const auto old =
         std::ranges::find_if(from, [&n](const listed_node& o) { return is_same_server(n, o); });

@@ -34,11 +34,20 @@ void check_memory(const node_report& n, std::vector<finding>& found) {
   if (!m.used || !m.limit) return;
   const double percent = 100 * static_cast<double>(*m.used) / static_cast<double>(*m.limit);
   if (percent < memory_percent_max) return;
+  const std::string uses = fmt::format("uses {:.0f} % of {}", percent,
+                                       m.has_maxmemory ? "its maxmemory" : "its machine's memory");
+  const std::string policy =
+      n.info.contains("maxmemory_policy") ? n.info.at("maxmemory_policy") : "";
+  if (m.has_maxmemory && policy != "noeviction") {
+    found.push_back(
+        {severity::weak, "memory", n.node, uses + ", and may evict locks when that is full",
+         "give the locks a server of their own, or raise maxmemory; see docs/your-redis.md"});
+    return;
+  }
   found.push_back({severity::weak, "memory", n.node,
-                   fmt::format("uses {:.0f} % of {}, and grants no locks when that is full",
-                               percent, m.has_maxmemory ? "its maxmemory" : "its machine's memory"),
-                   fmt::format("free memory or {}, but keep noeviction; see \"Memory is nearly "
-                               "full\" in the runbook",
+                   uses + ", and grants no locks when that is full",
+                   fmt::format("free memory or {}, but neither flush it nor let it evict; see "
+                               "docs/runbook.md#memory-is-nearly-full",
                                m.has_maxmemory ? "raise maxmemory" : "add more")});
 }
 
@@ -65,7 +74,7 @@ std::optional<detail::certificate_dates> client_certificate_in(
 
 std::vector<finding> diagnose_headroom(const std::vector<node_report>& all,
                                        std::chrono::sys_seconds now) {
-  constexpr const char* renew = "renew it; see \"A certificate expires soon\" in the runbook";
+  constexpr const char* renew = "renew it; see docs/runbook.md#a-certificate-expires-soon";
   std::vector<finding> found;
   for (const node_report& n : all) {
     if (const auto& c = n.certificates.server; c && expires_soon(*c, now)) {

@@ -32,7 +32,8 @@ constexpr auto known_errors = [] {
   using enum node_trouble;
   return std::to_array<known_error>({
       {protected_mode, "",
-       "give the server a password or a user, and put it into the URI; protected mode admits only "
+       "give the server a password or a user, and put it into the URI; its other clients then need "
+       "a login too. Protected mode admits only "
        "local clients"},
       {max_clients, "",
        "raise maxclients and the limit of open files, or close idle connections; doctor itself "
@@ -40,9 +41,12 @@ constexpr auto known_errors = [] {
       {loading, "",
        "wait until it has loaded its data, and do not restart it: {0} INFO persistence"},
       {busy_script, "FUNCTION KILL",
-       "end the function with {0} FUNCTION KILL; if it has written, wait for its end"},
-      {busy_script, "", "end the script with {0} SCRIPT KILL; if it has written, wait for its end"},
-      {memory, "", "free memory or raise maxmemory, but keep noeviction"},
+       "wait for the function; if its owner agrees and it has not written, end it with {0} "
+       "FUNCTION KILL"},
+      {busy_script, "",
+       "wait for the script; if its owner agrees and it has not written, end it with {0} SCRIPT "
+       "KILL"},
+      {memory, "", "free memory or raise maxmemory, but neither flush it nor let it evict"},
       {persistence, "", "repair its persistence; its log has the failed write"},
       {replicas, "", "restore its replicas"},
       {cluster_down, "",

@@ -33,9 +33,7 @@ std::optional<finding> judge_memory(const reply& info, const std::string& client
   }
   const std::string policy = fields_of(info)["maxmemory_policy"];
   if (policy.empty() || policy == "noeviction") return {};
-  return finding{severity::unsafe, "eviction", "",
-                 "may drop locks when memory is short: maxmemory-policy is " + policy,
-                 config_fix(client, "maxmemory-policy noeviction")};
+  return eviction_finding(policy, client);
 }
 
 std::optional<finding> judge_sync(const reply& info, const std::string& client) {
