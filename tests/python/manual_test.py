@@ -7,6 +7,7 @@ import subprocess
 import sys
 import types
 
+import celery
 import pytest
 import redlock_native
 from certificates import certify
@@ -88,19 +89,27 @@ def test_its_celery_task_retries_until_the_lock_is_free(tmp_path, monkeypatch, r
 
     (tmp_path / "billing.py").write_text(example("celery"))
     monkeypatch.chdir(tmp_path)
-    celery = [sys.executable, "-m", "celery", "--app=billing"]
-    work = [*celery, "worker", "--pool=prefork", "--concurrency=2", "--loglevel=info"]
+    tool = [sys.executable, "-m", "celery", "--app=billing"]
+    work = [*tool, "worker", "--pool=prefork", "--concurrency=2", "--loglevel=info"]
     with sandbox("-n", "1") as broker:
         monkeypatch.setenv("CELERY_BROKER_URL", f"redis://127.0.0.1:{broker.ports[0]}")
         with running(work, stderr=subprocess.STDOUT) as worker:
             try:
                 with rival.lock("invoice/7"):
-                    subprocess.run([*celery, "call", "billing.render", "--args=[7]"], check=True)
+                    subprocess.run([*tool, "call", "billing.render", "--args=[7]"], check=True)
                     assert "rendering" not in log_until("HeldByOther")
                 assert log_until("succeeded").count("rendering") == 1
             finally:
                 worker.terminate()  # It then ends its forked processes too.
                 worker.communicate(timeout=PATIENCE)
+
+
+@pytest.mark.filterwarnings("error")
+def test_its_decorated_celery_task_takes_the_lock(locks, rival):
+    names = {"app": celery.Celery(set_as_current=False), "locks": locks, "temporary": ()}
+    exec(example("close_ledger"), names | {"__name__": "billing"})
+    with rival.lock("ledger"), pytest.raises(redlock_native.HeldByOther):
+        names["app"].tasks["billing.close_ledger"].apply(throw=True)
 
 
 def test_its_manager_with_tls_logs_in_and_reports_a_wrong_password(tmp_path):

@@ -1,9 +1,10 @@
-"""Wraps a function in a lock, and refuses one whose body would run after the release."""
+"""Wraps a function in a lock, and objects to one whose body would run without it."""
 
 import functools
 import gc
 import inspect
-from collections.abc import Callable
+import warnings
+from collections.abc import Callable, Iterator
 from types import (
     AsyncGeneratorType,
     CodeType,
@@ -20,17 +21,36 @@ _OBJECTS_MAX = 1000  # for each search
 _LATE = "a generator would run after the release: use `with` inside it"
 # A stop signal would cancel the reader of a generator that yields inside `async with`.
 _LATE_ASYNC = "an async generator would run after the release: lock in the code that reads it"
+_ABOVE_A_TASK = (
+    "a worker runs this task without the lock: put the lock's decorator below the task's, or use"
+    " `with` inside the task"
+)
+# Celery's decorators may return a proxy, which makes its task when it is first used.
+_TASK_CLASSES = {
+    "celery.app.task.Task", "celery.local.Proxy", "dramatiq.actor.Actor",
+    "dramatiq.generic.GenericActor", "huey.api.TaskWrapper",
+}
+
+
+def _is_task(layer: object) -> bool:
+    """It reads only the type, since isinstance() would make a proxy evaluate itself."""
+    names = (f"{getattr(kind, '__module__', '')}.{kind.__name__}" for kind in type(layer).__mro__)
+    return not _TASK_CLASSES.isdisjoint(names)
+
+
+def _layers_of(function: object) -> Iterator[object]:
+    """Yields `function`, and then all that it wraps."""
+    layers = [function]
+    for layer in layers:
+        yield layer
+        layers += [inner for inner in _wrapped_by(layer) if len(layers) < _OBJECTS_MAX
+                   and not any(inner is known for known in layers)]
 
 
 def _generators_behind(function: object) -> set[CodeType]:
     """Returns the code of the generator functions that `function` wraps."""
-    layers, codes = [function], set()
-    for layer in layers:
-        if isinstance(layer, FunctionType) and layer.__code__.co_flags & _YIELDS:
-            codes.add(layer.__code__)
-        layers += [inner for inner in _wrapped_by(layer) if len(layers) < _OBJECTS_MAX
-                   and not any(inner is known for known in layers)]
-    return codes
+    return {layer.__code__ for layer in _layers_of(function)
+            if isinstance(layer, FunctionType) and layer.__code__.co_flags & _YIELDS}
 
 
 def _wrapped_by(layer: object) -> list[object]:
@@ -67,6 +87,8 @@ def _refuse_unfinished(returned: object, codes: set[CodeType]) -> None:
 def holding(lock: Any, function: Callable[..., Any]) -> Callable[..., Any]:  # noqa: ANN401
     if not callable(function):
         raise TypeError(f"a lock decorates a callable, not {type(function).__name__}")
+    if any(map(_is_task, _layers_of(function))):  # no error: a program may lock the queueing
+        warnings.warn(_ABOVE_A_TASK, RuntimeWarning, stacklevel=3)
     hidden = _generators_behind(function)
     if inspect.isgeneratorfunction(function) or inspect.isasyncgenfunction(function):
         raise TypeError(_LATE if inspect.isgeneratorfunction(function) else _LATE_ASYNC)
