@@ -16,7 +16,7 @@ import pytest
 import uvloop
 from live import wait_until
 from redlock_native import LockLost, LockManager
-from rig import PATIENCE, PATIENT, program, running
+from rig import PATIENCE, PATIENT, program, run, running
 
 
 class Interrupt(KeyboardInterrupt):
@@ -92,6 +92,42 @@ def test_a_signal_to_another_thread_ends_the_main_threads_wait(locks, rival, nam
     signal.signal(signal.SIGUSR1, before)
     with rival.lock(name, wait=PATIENCE):
         assert kept.traceback  # it keeps the interrupted frames alive
+
+
+@pytest.mark.parametrize("before", ["", "import gevent"], ids=["plain", "with a hub"])
+def test_an_exception_that_is_sent_to_a_thread_ends_each_wait(name, before):
+    """As dramatiq's time limit does. The waits have no end, or a far one."""
+    run("""
+        import ctypes
+        locks, ended = r.LockManager(long_wait=600, **PATIENT), threading.Semaphore(0)
+        election, mutex = locks.election(NAME), locks.mutex(NAME + "/mutex")
+        term = election.acquire()
+        mutex.acquire()
+        leader = election.leader()
+
+        class TimeLimit(BaseException):
+            pass
+
+        def work(wait):
+            if "gevent" in sys.modules:
+                gevent.get_hub()
+            try:
+                wait()
+            except TimeLimit:
+                ended.release()
+
+        waits = [locks.lock(NAME).acquire, locks.lock(NAME, wait=600)(print), election.acquire,
+                 locks.mutex(NAME).acquire, mutex.acquire, term.wait_stopped,
+                 lambda: term.wait_stopped(600), lambda: election.next_leader(leader)]
+        threads = [threading.Thread(target=work, args=[wait], daemon=True) for wait in waits]
+        for thread in threads:
+            thread.start()
+        assert not ended.acquire(timeout=0.7)  # They outlast a step of the wait.
+        for thread in threads:
+            ctypes.pythonapi.PyThreadState_SetAsyncExc(
+                ctypes.c_ulong(thread.ident), ctypes.py_object(TimeLimit))
+        assert all(ended.acquire(timeout=10) for _ in threads)
+    """, name, before)
 
 
 @pytest.mark.filterwarnings("ignore:coroutine .* was never awaited")
@@ -183,8 +219,8 @@ def test_no_lock_is_left_by_real_signals(locks, name, kind):
         signal.signal(signal.SIGALRM, before)
 
 
-@pytest.mark.parametrize("run", [asyncio.run, uvloop.run], ids=["asyncio", "uvloop"])
-def test_no_lock_is_left_whenever_a_task_is_cancelled(locks, name, run):
+@pytest.mark.parametrize("run_loop", [asyncio.run, uvloop.run], ids=["asyncio", "uvloop"])
+def test_no_lock_is_left_whenever_a_task_is_cancelled(locks, name, run_loop):
     chance = random.Random(1)
 
     async def work(lock):
@@ -208,7 +244,7 @@ def test_no_lock_is_left_whenever_a_task_is_cancelled(locks, name, run):
     async def main():
         await asyncio.gather(*(cancel_often(f"{name}/{i}") for i in range(20)))
 
-    run(main())
+    run_loop(main())
 
 
 def test_a_grant_is_released_if_its_task_is_cancelled_before_it_resumes(locks, name, servers):
@@ -227,8 +263,8 @@ def test_a_grant_is_released_if_its_task_is_cancelled_before_it_resumes(locks, n
 
 def test_closed_loops_leave_no_descriptor(locks, name):
     def count():
-        for run in (asyncio.run, uvloop.run) * 10:
-            run(locks.inspect_async(name))
+        for run_loop in (asyncio.run, uvloop.run) * 10:
+            run_loop(locks.inspect_async(name))
         gc.collect()
         return len(os.listdir("/proc/self/fd"))
 

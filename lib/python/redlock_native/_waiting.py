@@ -16,6 +16,8 @@ from ._native import Call, Mailbox
 
 # A signal that reaches another thread does not wake the main one, which runs the handlers.
 _SIGNAL_DELAY = 0.05
+# An exception that is sent to a thread, such as dramatiq's time limit, does not wake it either.
+_EXCEPTION_DELAY = 0.5
 
 
 class Dispatcher:
@@ -72,6 +74,14 @@ def _forget_dispatchers() -> None:
 os.register_at_fork(after_in_child=_forget_dispatchers)
 
 
+def _wait_in_steps(wait_for: Callable[[float], bool], step: float, seconds: float | None) -> bool:
+    end = _native.now() + (float("inf") if seconds is None else seconds)  # tests may freeze `time`
+    while not wait_for(max(0, min(step, end - _native.now()))):
+        if _native.now() >= end:
+            return False
+    return True
+
+
 def _wait_in_greenlet(hub: Any, call: Call, seconds: float | None) -> bool:  # noqa: ANN401
     if (dispatcher := _dispatchers.get(id(hub))) and dispatcher.depth != _native.fork_depth():
         _forget_dispatchers()  # C code has forked without Python's hooks
@@ -80,11 +90,20 @@ def _wait_in_greenlet(hub: Any, call: Call, seconds: float | None) -> bool:  # n
         dispatcher = Dispatcher(hub)
         dispatcher.watcher = hub.loop.io(dispatcher.mailbox.fileno(), 1)  # 1 is "readable"
         hub.redlock_dispatcher = _dispatchers[id(hub)] = dispatcher
-    done = sys.modules["gevent.event"].Event()
-    key = dispatcher.add(call, done.set)
+    woken = sys.modules["gevent.event"].Event()
+
+    # A gevent.Timeout would run Python code in the hub, which would get the thread's exception.
+    def wait_for(step: float) -> bool:
+        with hub.loop.timer(step and max(step, 0.001)) as timer:  # libuv warns about less
+            timer.start(woken.set)
+            woken.wait()
+        woken.clear()
+        return call.wait(0)
+
+    key = dispatcher.add(call, woken.set)
     try:
         dispatcher.watcher.start(dispatcher.dispatch)
-        return bool(done.wait(seconds))
+        return _wait_in_steps(wait_for, _EXCEPTION_DELAY, seconds)
     finally:
         dispatcher.callbacks.pop(key, None)
         if not dispatcher.callbacks:
@@ -98,12 +117,8 @@ def wait(call: Call, seconds: float | None = None) -> bool:
         return _wait_in_greenlet(hub, call, seconds)
     if seconds is None and call.wait(_SIGNAL_DELAY):  # the usual case, which needs no clock
         return True
-    end = _native.now() + (float("inf") if seconds is None else seconds)  # tests may freeze `time`
-    step = _SIGNAL_DELAY if threading.get_ident() == threading.main_thread().ident else 60
-    while not call.wait(max(0, min(step, end - _native.now()))):
-        if _native.now() >= end:
-            return False
-    return True
+    is_main = threading.get_ident() == threading.main_thread().ident
+    return _wait_in_steps(call.wait, _SIGNAL_DELAY if is_main else _EXCEPTION_DELAY, seconds)
 
 
 async def wait_async(call: Call) -> None:
