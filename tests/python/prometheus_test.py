@@ -23,6 +23,7 @@ def use(times):
     for _ in range(times):
         locks.lock(NAME).acquire().release()
 """
+VARIABLE = "PROMETHEUS_MULTIPROC_DIR"
 
 
 def exporting(code: str) -> str:
@@ -102,6 +103,15 @@ def test_only_this_module_needs_prometheus_client(name: str) -> None:
     assert done.stdout.endswith("with the extra [prometheus].\n")
 
 
+def test_a_variable_that_prometheus_client_has_not_seen_is_ignored(
+        name: str, tmp_path: Path) -> None:
+    done = run(exporting("""
+        use(1)
+        print(prometheus_client.REGISTRY.get_sample_value("redlock_quorum"))
+    """), name, f"import os, prometheus_client\nos.environ['{VARIABLE}'] = '{tmp_path}'")
+    assert (done.stdout, done.stderr) == ("2.0\n", "")
+
+
 class TestMultiprocessMode:
     @pytest.fixture(autouse=True)
     def directory(self, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -114,6 +124,18 @@ class TestMultiprocessMode:
         assert {family.type for family in self.registry.collect()} == {"counter"}
         assert self.registry.get_sample_value("redlock_losses_total", {"reason": "ran_out"}) == 0
 
+    def test_the_old_name_of_the_variable_chooses_it_too(self, name: str) -> None:
+        rename = f"import os; os.environ['{VARIABLE.lower()}'] = os.environ.pop('{VARIABLE}')"
+        run(exporting("use(3)"), name, rename)
+        assert grants(self.registry) == 3
+
+    @pytest.mark.parametrize(
+        ("before", "warnings"), [("", 1), ("import prometheus_client.multiprocess", 0)])
+    def test_it_warns_once_if_nothing_may_read_the_directory(
+            self, name: str, before: str, warnings: int) -> None:
+        done = run(exporting("export(locks); export(r.LockManager(), {'a': 'b'})"), name, before)
+        assert done.stderr.count("prometheus_client.multiprocess is not imported") == warnings
+
     @pytest.mark.parametrize("end", [
         "pass", "del locks", "locks.close(); os._exit(0)",
         "asyncio.run(locks.close_async()); os._exit(0)", "export(locks)",
@@ -124,7 +146,8 @@ class TestMultiprocessMode:
 
     @pytest.mark.parametrize("before", ["", PATCH], ids=["unpatched", "patched"])
     def test_a_running_process_writes_its_counts(self, name: str, before: str) -> None:
-        with running(program(exporting("use(3); print(); time.sleep(200)"), name, before)) as one:
+        code = exporting("use(2)\nwith locks.lock(NAME): print(); time.sleep(200)")
+        with running(program(code, name, before)) as one:
             one.stdout.readline()
             wait_until(lambda: grants(self.registry) == 3, "the counts are written")
 
@@ -145,12 +168,13 @@ class TestMultiprocessMode:
         """), name)
         assert grants(self.registry) == 20
 
-    def test_a_lost_directory_is_logged_and_stops_no_lock(self, name: str) -> None:
-        done = run(exporting("""
-            os.environ["PROMETHEUS_MULTIPROC_DIR"] += "/missing"
+    @pytest.mark.parametrize("loss", ["os.environ['{}'] += '/missing'", "del os.environ['{}']"])
+    def test_a_lost_directory_is_logged_and_stops_no_lock(self, name: str, loss: str) -> None:
+        done = run(exporting(f"""
+            {loss.format(VARIABLE)}
             if os.fork():
                 sys.exit(os.wait()[1] != 0)
-            use(1)
+            use(20)
             locks.close()
         """), name)
-        assert "cannot write to PROMETHEUS_MULTIPROC_DIR" in done.stderr
+        assert done.stderr.count("cannot write to PROMETHEUS_MULTIPROC_DIR") == 1

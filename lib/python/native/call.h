@@ -74,6 +74,11 @@ class call {
     state_->is_cancelled = true;
   }
 
+  // True until the call is done or cancelled. Only cancel() writes that flag, and it has the GIL.
+  [[nodiscard]] bool is_pending() const noexcept {
+    return !state_->is_done && !state_->is_cancelled;
+  }
+
   // Returns null while the call is not done, or if it has ended in another way.
   template <class T>
   [[nodiscard]] T* get() const noexcept {

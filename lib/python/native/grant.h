@@ -7,6 +7,7 @@
 #include <algorithm>
 
 #include "python/native/call.h"
+#include "python/native/end_hook.h"
 #include "python/native/session.h"
 
 namespace redlock::python {
@@ -33,8 +34,14 @@ class grant : public call {
     const bool was_held = drop("its Lease was dropped without release()");
     // No frame runs while sys.exit() frees its traceback.
     if (was_held && warns_if_dropped_ && PyEval_GetFrame() != nullptr) {
-      warn([] { return PyErr_WarnEx(PyExc_RuntimeWarning, dropped_warning, 1); });
+      call_from_finalizer(
+          [] { return PyErr_WarnEx(PyExc_RuntimeWarning, dropped_warning, 1) == 0; });
     }
+  }
+
+  void start(operation<lease> acquire) {
+    call::start(std::move(acquire));
+    ++session_->acquires;
   }
 
   void warn_if_dropped() noexcept { warns_if_dropped_ = true; }
@@ -42,6 +49,14 @@ class grant : public call {
   [[nodiscard]] bool has_owner() const noexcept { return has_owner_; }
   [[nodiscard]] bool is_held() const noexcept {
     return !has_left_keys_ && get<lease>() != nullptr && get<lease>()->held();
+  }
+
+  // True from leave_keys() until the lease's end.
+  [[nodiscard]] bool keeps_keys() const noexcept { return has_left_keys_ && get<lease>()->held(); }
+
+  // True if abandon() has anything to do. Once it is false, it stays false.
+  [[nodiscard]] bool is_open() const {
+    return is_pending() || (get<lease>() != nullptr && !has_let_go(*get<lease>()));
   }
 
   // Returns the lease, or an empty one after leave_keys(). REQUIRES: the acquire has succeeded.
@@ -104,9 +119,9 @@ class grant : public call {
     if (session_->is_inherited() || !drop("the thread or greenlet that held its mutex has ended")) {
       return;
     }
-    warn([&] {
+    call_from_finalizer([&] {
       return PyErr_WarnExplicit(PyExc_RuntimeWarning, orphaned_warning, file, line, nullptr,
-                                nullptr);
+                                nullptr) == 0;
     });
   }
 
@@ -134,19 +149,22 @@ class grant : public call {
     return why == errc::not_held || why == errc::shut_down;
   }
 
-  // A filter may turn the warning into an exception, which has no caller to go to.
+  // The function returns false with an exception, which has no caller to go to. A filter can turn
+  // a warning into one.
   template <class F>
-  static void warn(F issue) noexcept {
+  static void call_from_finalizer(F function) noexcept {
     const nb::error_scope unwinding;
     call_python([&] {
-      if (issue() != 0) PyErr_WriteUnraisable(nullptr);
+      if (!function()) PyErr_WriteUnraisable(nullptr);
     });
   }
 
   // Ends it. Returns true, and logs the `mistake`, if it was held and the exit has not begun.
   bool drop(const char* mistake) {
     const bool was_held = is_held() && !session_->home->is_exiting;
+    const bool needs_hook = has_end_hook && !session_->home->is_exiting && is_open();
     end();
+    if (needs_hook) call_from_finalizer(call_end_hook);
     if (was_held) {
       const failure why = failure(errc::not_held, mistake).about(get<lease>()->resource());
       session_->home->log({.text = why.message()});

@@ -42,6 +42,12 @@ class meter {
     return all;
   }
 
+  [[nodiscard]] std::vector<detail::metric_family> counters() const {
+    std::vector<detail::metric_family> all = detail::families_of(read(), {});
+    std::erase_if(all, [](const auto& f) { return f.type != detail::metric_type::counter; });
+    return all;
+  }
+
  private:
   [[nodiscard]] metrics read() const {
     if (depth_ != fork_depth) return {};  // Those counts are the parent's.

@@ -9,6 +9,7 @@
 
 #include "python/native/arguments.h"
 #include "python/native/exit.h"
+#include "python/native/idle.h"
 #include "python/native/scope.h"
 #include "redlock/detail/option_name.h"
 #include "redlock/version.h"
@@ -138,10 +139,9 @@ detail::metric_labels labels_in(const nb::tuple& pairs) {
   return all;
 }
 
-nb::list families(const meter& from, const nb::tuple& common, bool only_counters) {
+nb::list families(const meter& from, const nb::tuple& common) {
   nb::list all;
   for (const detail::metric_family& f : from.families(labels_in(common))) {
-    if (only_counters && f.type != detail::metric_type::counter) continue;
     nb::list samples;
     for (const detail::metric_sample& s : detail::samples_of(f)) {
       const nb::dict labels;
@@ -149,6 +149,25 @@ nb::list families(const meter& from, const nb::tuple& common, bool only_counters
       samples.append(nb::make_tuple(s.name.c_str(), labels, s.value));
     }
     all.append(nb::make_tuple(f.name.c_str(), f.help.c_str(), type_name(f.type), samples));
+  }
+  return all;
+}
+
+// Each series is a tuple of its name, its help text, and its labels' names and values in turn.
+nb::list counts(const meter& from) {
+  nb::list all;
+  for (const detail::metric_family& f : from.counters()) {
+    const nb::str name(f.name.c_str()), help(f.help.c_str());
+    for (const detail::metric_sample& s : detail::samples_of(f)) {
+      nb::list series;
+      series.append(name);
+      series.append(help);
+      for (const auto& [label, value] : s.labels) {
+        series.append(label.c_str());
+        series.append(decoded(value));
+      }
+      all.append(nb::make_tuple(nb::tuple(series), s.value));
+    }
   }
   return all;
 }
@@ -175,6 +194,12 @@ double seconds_of(nanoseconds time) { return std::chrono::duration<double>(time)
 nb::object trouble(grant& g) {
   const std::optional<failure> why = g.use().why();
   return !why || *why == errc::not_held ? nb::none() : printable(g.why()->message());
+}
+
+void abandon(grant& g) {
+  const bool needs_hook = has_end_hook && g.is_open();
+  g.abandon();
+  if (needs_hook) note_end();
 }
 
 void orphan(grant& g, nb::handle file, int line) {
@@ -215,7 +240,7 @@ void define(nb::module_& m) {
       .def("holders", holders)
       .def("leader", leader);
   nb::class_<grant, call>(m, "Grant")
-      .def("abandon", &grant::abandon)
+      .def("abandon", abandon)
       .def("orphan", orphan)
       .def("warn_if_dropped", &grant::warn_if_dropped)
       .def("report_waiter", &grant::report_waiter)
@@ -245,7 +270,8 @@ void define(nb::module_& m) {
   nb::class_<meter>(m, "Meter")
       .def("is_open", &meter::is_open)
       .def("is_detached", &meter::is_detached)
-      .def("families", families);
+      .def("families", families)
+      .def("counts", counts);
   m.def("fault_in_labels", [](const nb::tuple& pairs) {
     return printable(detail::fault_in_labels(labels_in(pairs)));
   });
@@ -271,6 +297,9 @@ void define(nb::module_& m) {
   m.def("take_events", take_events);
   m.def("await_events", await_events);
   m.def("end_await_events", [] { this_interpreter()->events.wake(); });
+  m.def("set_end_hook", set_end_hook);
+  m.def("note_end", note_end);
+  m.def("settle_if_idle", settle_if_idle);
   m.def("is_subinterpreter", is_subinterpreter);
   m.def("begin_exit", begin_exit);
   m.def("end_all", [] { end_all(*this_interpreter(), false); });

@@ -40,7 +40,7 @@ struct interpreter_state : process_local {
   std::atomic<bool> logs_debug = false;
   std::atomic<int> releases = 0;  // in progress, with no caller that waits for them
   std::set<session*> sessions;
-  std::set<grant*> grants;
+  std::set<grant*> grants;  // at least the open ones
   bool is_exiting = false;
   std::set<unsigned long> daemons;             // the threads that still ran when the exit began
   std::vector<std::shared_ptr<session>> kept;  // from then on, only end_all() closes these
@@ -93,6 +93,7 @@ struct session : process_local, std::enable_shared_from_this<session> {
   const std::string key_space;
   const std::shared_ptr<meter> readings;
   std::unique_ptr<lock_manager> locks;
+  std::uint64_t acquires = 0;   // all that it has started, with campaigns
   bool must_stay_open = false;  // Closing it would release a daemon thread's lock.
 
  private:

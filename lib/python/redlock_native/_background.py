@@ -89,6 +89,13 @@ class _Thread:
 
 # By fork depth, which also changes if C code forks without Python's hooks.
 _threads: dict[int, _Thread] = {}
+_mutexes: dict[int, Any] = {}
+
+
+def metrics_mutex() -> Any:  # noqa: ANN401
+    """Guards the state of prometheus.py. A forked child gets a new one."""
+    depth = _native.fork_depth()
+    return _mutexes.get(depth) or _mutexes.setdefault(depth, unpatched("RLock")())
 
 
 def note_level() -> None:
@@ -140,13 +147,16 @@ def stop() -> None:
 
 
 def _pause() -> None:
-    """A write to stderr that is in progress would block a forked child."""
+    """A write to stderr or to a counter that is in progress would block a forked child."""
     if (thread := _threads.get(_native.fork_depth())) and thread.busy.acquire(timeout=1):
         _report()
+    metrics_mutex().acquire(timeout=1)  # second, since a chore takes it while the thread is busy
 
 
 def _resume() -> None:
-    with suppress(KeyError, RuntimeError):  # _pause() did not get the lock
+    with suppress(RuntimeError):  # _pause() did not get the lock
+        metrics_mutex().release()
+    with suppress(KeyError, RuntimeError):
         _threads[_native.fork_depth()].busy.release()
 
 

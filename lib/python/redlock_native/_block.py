@@ -55,14 +55,20 @@ class Block:
     def leave(self, release: Call, error: BaseException | None) -> None:
         """Waits for the `release` that has started, and raises LockLost after a loss."""
         loss = self.end(error)
-        wait(release)
+        try:
+            wait(release)
+        finally:
+            _native.note_end()
         _report(release, loss, error)
 
     async def leave_async(self, release: Call, error: BaseException | None) -> None:
         loss = self.end(error)
-        # A coroutine that is being closed cannot await. Its `finally` may pass no error.
-        if not isinstance(sys.exception() if error is None else error, GeneratorExit):
-            await wait_async(release)
+        try:
+            # A coroutine that is being closed cannot await. Its `finally` may pass no error.
+            if not isinstance(sys.exception() if error is None else error, GeneratorExit):
+                await wait_async(release)
+        finally:
+            _native.note_end()
         _report(release, loss, error)
 
     def end(self, error: BaseException | None) -> str | None:

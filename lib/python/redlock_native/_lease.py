@@ -27,12 +27,16 @@ class Lease:
     @property
     def held(self) -> bool:
         """True while the lease is valid by this machine's clock. Check it before each effect."""
-        return self._grant.held()
+        if not (is_held := self._grant.held()):
+            _native.note_end()
+        return is_held
 
     @property
     def remaining(self) -> float:
         """The seconds until the lease expires unless it is renewed, or 0 if it is not held."""
-        return self._grant.remaining() / 1e9
+        if not (nanoseconds := self._grant.remaining()):
+            _native.note_end()
+        return nanoseconds / 1e9
 
     @property
     def fence(self) -> int:
@@ -47,17 +51,21 @@ class Lease:
     @property
     def why(self) -> Exception | None:
         """The reason for the stop signal, or None before it. After a release, it is NotHeld."""
-        failure = self._grant.why()
-        return exception_for(*failure) if failure else None
+        if not (failure := self._grant.why()):
+            return None
+        _native.note_end()
+        return exception_for(*failure)
 
     def wait_stopped(self, timeout: Seconds | None = None) -> bool:
         """Waits for the stop signal: a loss, `stop_margin` or a release. False after `timeout`."""
         seconds = None if timeout is None else _native.timeout(timeout)
-        return wait(self._grant.stopped(), seconds) or self.why is not None
+        wait(self._grant.stopped(), seconds)
+        return self.why is not None
 
     async def wait_stopped_async(self) -> None:
         """Like wait_stopped(). Use asyncio.timeout() to limit it."""
         await wait_async(self._grant.stopped())
+        _native.note_end()
 
     def renew(self, ttl: Seconds | None = None) -> None:
         """Restarts the TTL now. A failure, such as NoQuorum, does not shorten the lease.

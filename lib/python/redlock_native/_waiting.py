@@ -138,6 +138,7 @@ def finish(call: Call) -> Call:
         wait(call)
     finally:
         call.cancel()
+        _native.note_end()
     if failure := call.error():
         raise exception_for(*failure)
     return call
@@ -149,6 +150,7 @@ async def finish_async(call: Call) -> Call:
         await wait_async(call)
     finally:
         call.cancel()
+        _native.note_end()
     if failure := call.error():
         raise exception_for(*failure)
     return call
