@@ -12,7 +12,7 @@ from wsgiref.simple_server import WSGIRequestHandler, make_server
 from wsgiref.types import StartResponse, WSGIEnvironment
 
 MANUAL = Path(__file__).resolve().parents[2] / "docs/monitoring.md"
-SINGLE, FORKED = re.findall(r"```python\n(.*?)```", MANUAL.read_text(encoding="utf-8"), re.S)
+SINGLE, FORKED, _ = re.findall(r"```python\n(.*?)```", MANUAL.read_text(encoding="utf-8"), re.S)
 made = {}
 if __name__ == "__main__":
     exec(SINGLE.replace("(9464)", f"({sys.argv[2]}, '127.0.0.1')"), made)

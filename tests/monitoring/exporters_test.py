@@ -1,11 +1,13 @@
-"""exporters_test.py BUILD: a real Prometheus scrapes each kind of exporter, and its alerts fire.
+"""exporters_test.py BUILD [TEST…]: Prometheus scrapes each kind of exporter, and its alerts fire.
 
 Run it with the interpreter of tests/python/environment. The alert rules keep their waiting times,
-so it takes six minutes. A loop stands in for the probe's systemd timer.
+so it takes six minutes. A loop stands in for the probe's systemd timer. The test ACeleryWorker
+reads its page by itself, and takes seconds.
 """
 
 import json
 import os
+import re
 import signal
 import subprocess
 import sys
@@ -201,4 +203,50 @@ class ASite(unittest.TestCase):
         self.expect(lambda: self.by_job("redlock_losses_total > 0"), dict.fromkeys(self.apps, 1))
 
 
-unittest.main(argv=sys.argv[:1])
+class ACeleryWorker(unittest.TestCase):
+    OVERRUN = """
+@app.task
+def overrun(n):
+    with locks.lock(f"report/{n}", ttl=1, max_hold=1) as lease:
+        lease.wait_stopped()
+"""
+
+    def setUp(self) -> None:
+        self.home = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        nodes, _ = self.enterContext(run_sandbox(BUILD / "bin/redlock", "-n", "3"))
+        broker, _ = self.enterContext(run_sandbox(BUILD / "bin/redlock", "-n", "1"))
+        self.port = free_port()
+        serving = self.recipe("monitoring.md").replace("9464", f"{self.port}, '127.0.0.1'")
+        (self.home / "billing.py").write_text(self.recipe("python.md") + serving + self.OVERRUN)
+        (self.home / "counts").mkdir()
+        self.environment = os.environ | {
+            "REDLOCK_NODES": nodes, "CELERY_BROKER_URL": broker.partition("?")[0]}
+
+    def recipe(self, page: str) -> str:
+        blocks = re.findall(r"```python\n(.*?)```", (DOCS / page).read_text(encoding="utf-8"), re.S)
+        return next(text for text in blocks if text.startswith("import celery"))
+
+    def test_children_that_are_replaced_after_each_task_lose_no_count(self) -> None:
+        log = self.home / "log"
+        worker = self.enterContext(subprocess.Popen(
+            [sys.executable, "-m", "celery", "--app=billing", "--quiet", "worker",
+             "--concurrency=2", "--max-tasks-per-child=1", "--loglevel=info", f"--logfile={log}"],
+            cwd=self.home,
+            env=self.environment | {"PROMETHEUS_MULTIPROC_DIR": str(self.home / "counts")}))
+        self.addCleanup(worker.terminate)
+        await_page(self.port)
+        self.assertIn('redlock_losses_total{reason="max_hold"} 0.0\n', get(self.port, "/metrics"))
+        send = "import billing as b\nfor n in range(8): (b.render if n > 1 else b.overrun).delay(n)"
+        subprocess.run([sys.executable, "-c", send], cwd=self.home, env=self.environment,
+                       check=True)
+        wait_until(lambda: log.exists() and len(re.findall(
+            r"\] (succeeded|raised unexpected: LockLost)", log.read_text())) == 8, "all tasks end")
+        page = get(self.port, "/metrics")
+        self.assertIn('redlock_acquires_total{result="granted"} 8.0\n', page)
+        self.assertIn('redlock_losses_total{reason="max_hold"} 2.0\n', page)
+        self.assertGreater(len(list((self.home / "counts").iterdir())), 8)  # one for each process
+        self.assertNotIn("PROMETHEUS_MULTIPROC_DIR", log.read_text())
+        subprocess.run(["promtool", "check", "metrics"], input=page, text=True, check=True)
+
+
+unittest.main(argv=[sys.argv[0], *sys.argv[2:]])

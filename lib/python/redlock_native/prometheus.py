@@ -69,7 +69,7 @@ def _is_inside_a_counter() -> bool:
 
 
 def _is_interruption(error: Exception) -> bool:
-    """Tells a worker's time limit, which a handler or another thread raises, from a failed write."""
+    """Tells a time limit, which a signal handler or another thread raises, from a failed write."""
     if isinstance(error, OSError) and error.errno:
         return False
     *_, (frame, _) = traceback.walk_tb(error.__traceback__)
