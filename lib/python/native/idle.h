@@ -41,10 +41,10 @@ inline std::uint64_t uncounted_ends(const interpreter_state& home) {
 // It never waits for a node.
 inline bool settle_if_idle() {
   using namespace std::chrono;
-  const std::shared_ptr<interpreter_state> home = this_interpreter();
+  interpreter_state& home = *this_interpreter();
   const auto deadline = steady_clock::now() + seconds{1};
-  while (const auto left = leases_left_if_idle(*home)) {
-    if (uncounted_ends(*home) <= *left || steady_clock::now() >= deadline) return true;
+  while (const auto left = leases_left_if_idle(home)) {
+    if (uncounted_ends(home) <= *left || steady_clock::now() >= deadline) return true;
     without_gil([] { std::this_thread::sleep_for(50us); });
   }
   return false;
