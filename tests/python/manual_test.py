@@ -38,6 +38,11 @@ def test_its_first_program_is_complete(name):
     assert run(EXAMPLES[0], name).stdout.startswith("rendering with fence")
 
 
+def test_the_program_of_the_readme_is_complete(name):
+    (program,) = re.findall(r"```python\n(.*?)```", (ROOT / "README.md").read_text(), re.S)
+    assert run(program, name).stdout == "render invoice 42\n"
+
+
 def test_its_lock_types_admit_and_refuse_what_it_says(locks, rival):
     def admits(resource, **options):
         return not is_refused(rival.lock(resource, wait=0, **options))
