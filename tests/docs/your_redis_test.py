@@ -36,8 +36,8 @@ class Site:
     def __init__(self, cleanup: ExitStack, *options: str) -> None:
         _, directory = cleanup.enter_context(run_sandbox(TOOL, "-n", "1", *options))
         (self.server,) = Server.all_in(directory)
-        self.server.order("ACL", "SETUSER", "default", ">PASSWORD")
-        self.server.order("CONFIG", "REWRITE")
+        self.server.order("CONFIG", "SET", "requirepass", "PASSWORD")
+        self.server.configuration.write_text(self.server.settings + "requirepass PASSWORD\n")
         self.cleanup = cleanup
         self.port = self.server.port  # the one that clients use
         self.environment = os.environ | {"REDLOCK_SANDBOX": str(directory),
