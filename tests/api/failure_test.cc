@@ -372,9 +372,9 @@ TEST(a_failure, starts_with_a_known_cause_before_a_node_that_is_reconnecting) {
   const failure why(errc::no_quorum, votes{},
                     {{"a:1", answer::unreachable, "closed", {}, {detail::node_trouble::closed}},
                      {"b:1", answer::error, "BUSY", {}, {detail::node_trouble::busy_script}}});
-  EXPECT_EQ(
-      why.message(),
-      "no quorum: b:1: BUSY, so end the script, or wait for it; a:1: closed; run `redlock doctor`");
+  EXPECT_EQ(why.message(),
+            "no quorum: b:1: BUSY, so wait for the script, or have its owner end it; a:1: closed; "
+            "run `redlock doctor`");
 }
 
 TEST(a_failure, suspects_the_clock_of_the_client_first_only_if_several_clocks_have_jumped) {

@@ -106,14 +106,15 @@ class ASharedServer(OnASite):
         self.site.hold(self.HOLD)
         self.site.ask("CONFIG", "SET", "maxmemory-policy", "volatile-ttl")
         self.site.ask("CONFIG", "SET", "maxmemory", "4mb")
+        self.assertRegex(self.site.findings()["eviction"]["fix"],
+                         "^give the locks a server of their own.* cache or queue.* CONFIG SET")
         for number in range(80):
             self.site.ask("SET", f"page:{number}", "x" * 100_000, "EX", "3600", database=0)
         self.assertTrue(self.is_free("job"))
         self.assertEqual(self.site.ask("GET", "redis-py-lock"), "token")
 
         found = self.site.findings()
-        self.assertRegex(found["eviction"]["fix"],
-                         "^give the locks a server of their own.* cache or queue.* CONFIG SET")
+        self.assertNotIn("CONFIG SET", found["eviction"]["fix"])
         self.assertIn("may evict locks", found["memory"]["what"])
         self.assertIn("a server of their own", self.site.sh("redlock nodes")[1])
 
@@ -125,7 +126,7 @@ class ASharedServer(OnASite):
 
 class AHostedServer(OnASite):
     def test_the_check_shows_the_hidden_fields_and_both_remedies_give_a_lock(self) -> None:
-        (check,) = BLOCKS["A hosted server"]
+        check, minutely = BLOCKS["A hosted server"]
         check = check.replace("redis-cli", "redis-cli --no-auth-warning")
         self.assertRegex(self.site.sh(check)[1], "(?s)run_id.*maxmemory_policy.*master_replid")
         self.site.hide("master_replid", "second_repl_offset", "maxmemory_policy")
@@ -138,7 +139,11 @@ class AHostedServer(OnASite):
         status, said = self.site.sh("redlock run --wait 3s job -- true", limited)
         self.assertEqual(status, 69)
         self.assertRegex(said, "lacks master_replid.*docs/your-redis.md")
-        self.assertEqual(self.site.sh("redlock run -q --wait 15s job -- true", limited)[0], 0)
+        job = minutely.removeprefix("* * * * * ").replace("/usr/local/bin/", "echo ")
+        hosts = [self.site.start(job, limited) for _ in range(2)]
+        gate = self.site.start("redlock nodes --wait 15s", limited)
+        self.assertEqual(sorted(host.communicate()[0] for host in hosts), ["", "sync-orders\n"])
+        self.assertEqual([process.wait() for process in (*hosts, gate)], [0, 0, 0])
         self.assertIn("redlock_voters 0", self.site.sh("redlock nodes --prometheus", limited)[1])
         found = self.site.findings(limited)
         self.assertIn("docs/your-redis.md", found["promoted"]["fix"])

@@ -65,7 +65,7 @@ def test_calls_of_other_locks_name_the_right_one(locks, name):
                 lock.acquire(*arguments, **keywords)
             with pytest.raises(TypeError, match="pass `wait`"):
                 asyncio.run(lock.acquire_async(*arguments, **keywords))
-    for keyword, advice in [("timeout", "`ttl`"), ("blocking", "wait=0"),
+    for keyword, advice in [("timeout", "`ttl` .* `max_hold`"), ("blocking", "wait=0"),
                             ("blocking_timeout", "`wait`")]:
         with pytest.raises(TypeError, match=f"no `{keyword}`: pass {advice}"):
             locks.lock(name, **{keyword: 1})

@@ -1,4 +1,3 @@
-// worker NAME [--ignore-loss]: prints "FENCE NAME EVENT" for all that it does under the lock.
 #include <redlock/redlock.h>
 
 #include <iostream>
@@ -6,6 +5,7 @@
 
 using namespace std::chrono_literals;
 
+// worker NAME [--ignore-loss]: prints "FENCE NAME EVENT" for all that it does under the lock.
 int main(int argc, char** argv) {
   if (argc < 2) return 64;
   const bool ignores_loss = argc > 2;

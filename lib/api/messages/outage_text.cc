@@ -77,7 +77,8 @@ std::string describe_guards(std::span<const node_answer> nodes, const votes& all
   // With remote servers, or a manager that has worked, this may be a real outage, in which the
   // advice would admit a second holder. Only standalone nodes are guarded as "restarted".
   if (may_be_first_try && !has_news)
-    text += "; ?restart_guard=0 skips this, if a second holder would only waste work";
+    text +=
+        "; the URI parameter restart_guard=0 skips this, if a second holder would only waste work";
   return text;
 }
 

@@ -6,14 +6,17 @@ from typing import Any, TypeVar, cast
 
 F = TypeVar("F", bound=Callable[..., Any])
 
+_FOR_TIMEOUT = (
+    "pass `ttl` only for the expiry of a dead holder's lock, `max_hold` for redis-py's `timeout`"
+)
 _ADVICE = {
     "lock": {
-        "timeout": "pass `ttl` for the expiry, or `wait` for the longest wait",
+        "timeout": f"{_FOR_TIMEOUT}, or `wait` for the longest wait",
         "blocking": "pass wait=0 to try once, or use locks.mutex(name).acquire(blocking=False)",
         "blocking_timeout": "pass `wait`, or use locks.mutex(name).acquire(timeout=...)",
     },
     "mutex": {
-        "timeout": "pass `ttl` for the expiry, or give its acquire() a `timeout`",
+        "timeout": f"{_FOR_TIMEOUT}, or give its acquire() a `timeout`",
         "blocking": "call its acquire(blocking=False)",
         "blocking_timeout": "call its acquire(timeout=...)",
         "wait": "call its acquire(timeout=...), or use locks.lock(name, wait=...)",

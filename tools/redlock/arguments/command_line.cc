@@ -59,7 +59,7 @@ std::string_view instead_of_flock(const std::string& option) {
   constexpr auto known = std::to_array<std::pair<std::string_view, std::string_view>>({
       {"-n --nb --nonblock --nonblocking", "leave it out, since run waits only with --wait"},
       {"-w --timeout", "use --wait, with a unit, as in --wait 10s"},
-      {"-s", "use --shared"},
+      {"-s", "use --shared, and --wait if it should wait"},
       {"-x -e --exclusive", "leave it out, since a lock is exclusive without --shared"},
       {"-c --command", "use -- sh -c 'COMMAND'"},
       {"-u --unlock", "use 'redlock acquire' and 'redlock release'"},

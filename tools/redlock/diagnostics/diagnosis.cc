@@ -29,8 +29,8 @@ constexpr const char* clock_fix =
 constexpr const char* restart_guard_fix =
     "remove it from the URI, unless a second holder would only waste work; see docs/your-redis.md";
 constexpr const char* hidden_info_fix =
-    "if you cannot change that, keep the clients running, or give short-lived ones a wait of 15 s "
-    "and all clients ttl_limit=10s; see docs/your-redis.md";
+    "if you cannot change that, running clients still get locks, and short-lived ones need "
+    "ttl_limit=10s and a wait of 15 s (--wait-for-quorum); see docs/your-redis.md";
 
 // Clients with lists that differ too much do not exclude each other.
 std::string by_list_change(std::string_view aim) {
@@ -255,7 +255,7 @@ class diagnosis {
           "docs/your-redis.md");
     }
     if (policy.empty() || policy == "noeviction") return;
-    found_.push_back(eviction_finding(policy, n.client));
+    found_.push_back(eviction_finding(n.info, n.client));
     found_.back().node = n.node;
   }
 
@@ -554,14 +554,20 @@ std::string acl_fix(const std::string& client, const std::string& user, const st
                      is_sentinel ? "SENTINEL FLUSHCONFIG" : "ACL SAVE or CONFIG REWRITE");
 }
 
-// The command is last, since it can be pasted with its comment.
-finding eviction_finding(const std::string& policy, const std::string& client) {
-  return {severity::unsafe, "eviction", "",
-          "may drop locks when memory is short: maxmemory-policy is " + policy,
-          "give the locks a server of their own; see docs/your-redis.md. Without eviction, a full "
-          "server "
-          "refuses the writes of a cache or queue too, so only if it has no such data: " +
-              config_fix(client, "maxmemory-policy noeviction")};
+// A server that has evicted keys is full, so the command would make its writes fail at once.
+finding eviction_finding(const std::map<std::string, std::string>& info,
+                         const std::string& client) {
+  std::string fix =
+      "give the locks a server of their own, since noeviction makes a full cache or queue refuse "
+      "its writes; see docs/your-redis.md";
+  if (number_in(field(info, "evicted_keys")) <= 0) {
+    fix += ". Only if this server has nothing but locks: " +
+           config_fix(client, "maxmemory-policy noeviction");
+  }
+  return {
+      severity::unsafe, "eviction", "",
+      "may drop locks when memory is short: maxmemory-policy is " + field(info, "maxmemory_policy"),
+      std::move(fix)};
 }
 
 finding connection_finding(const std::string& error, node_trouble cause, const contact& to,

@@ -84,8 +84,9 @@ struct findings_and_notes {
 [[nodiscard]] std::string acl_fix(const std::string& client, const std::string& user,
                                   const std::string& rules, bool is_sentinel = false);
 
-// The finding for a server with this maxmemory-policy, which is not noeviction.
-[[nodiscard]] finding eviction_finding(const std::string& policy, const std::string& client);
+// The finding for a server whose INFO shows another maxmemory-policy than noeviction.
+[[nodiscard]] finding eviction_finding(const std::map<std::string, std::string>& info,
+                                       const std::string& client);
 
 // The finding for a server that cannot be asked. `announced`: how a witness has named it, or null.
 [[nodiscard]] finding connection_finding(const std::string& error, node_trouble cause,

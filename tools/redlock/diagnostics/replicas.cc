@@ -33,7 +33,7 @@ std::optional<finding> judge_memory(const reply& info, const std::string& client
   }
   const std::string policy = fields_of(info)["maxmemory_policy"];
   if (policy.empty() || policy == "noeviction") return {};
-  return eviction_finding(policy, client);
+  return eviction_finding(fields_of(info), client);
 }
 
 std::optional<finding> judge_sync(const reply& info, const std::string& client) {
