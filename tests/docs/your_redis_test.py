@@ -141,7 +141,8 @@ class AHostedServer(OnASite):
         self.assertRegex(said, "lacks master_replid.*docs/your-redis.md")
         job = minutely.removeprefix("* * * * * ").replace("/usr/local/bin/", "echo ")
         hosts = [self.site.start(job, limited) for _ in range(2)]
-        gate = self.site.start("redlock nodes --wait 15s", limited)
+        (trial,) = re.findall("`(redlock run .*?)`", page("your-redis.md"))
+        gate = self.site.start(trial, limited)
         self.assertEqual(sorted(host.communicate()[0] for host in hosts), ["", "sync-orders\n"])
         self.assertEqual([process.wait() for process in (*hosts, gate)], [0, 0, 0])
         self.assertIn("redlock_voters 0", self.site.sh("redlock nodes --prometheus", limited)[1])
