@@ -63,7 +63,7 @@ advice advice_for(node_trouble t, answer a) {
     case missing_command:
       return or_doctor(likely("rename-command, a proxy"));
     case evicts:
-      return order("give the locks a server of their own, with maxmemory-policy noeviction");
+      return order("give the locks a server of their own, with noeviction");
     case max_clients:
       return order("close idle connections or raise maxclients");
     case loading:
