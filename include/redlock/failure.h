@@ -34,7 +34,8 @@ enum class errc {
   /// Too few nodes gave a usable reply [host_unreachable].
   no_quorum,
 
-  /// A quorum agreed, but too late for the result to be used [timed_out].
+  /// A quorum agreed, but too late for the result to be used. Or lock_options::give_up_after left
+  /// no time for an attempt [timed_out].
   too_slow,
 
   /// The lease ended before its holder released it [owner_dead].

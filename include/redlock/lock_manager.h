@@ -97,6 +97,8 @@ class REDLOCK_API lock_manager {
   /// A failed acquire deletes the keys that it may have set, in the background if a node does not
   /// reply. If the manager is closed before that node is back, its key stays until the TTL ends.
   ///
+  /// Every form of acquire(), acquire_shared() and with() honours lock_options::give_up_after.
+  ///
   /// With lock_options::permits, the lease is one permit of a semaphore.
   ///
   /// With lock_options::owner, the lock is re-entrant. If a lease of this manager holds it for that
@@ -141,7 +143,7 @@ class REDLOCK_API lock_manager {
   /// All resources are first requested at once. If that fails and `o.wait` is not 0, they are
   /// locked one by one in name order, so that overlapping sets cannot deadlock. Those already
   /// locked are kept meanwhile. Without a wait, a set that won some of its resources retries up to
-  /// 4 times. `o.wait` and `o.max_attempts` apply to the whole set.
+  /// 4 times. `o.wait`, `o.max_attempts` and `o.give_up_after` apply to the whole set.
   ///
   /// Give the most contended resource a name that sorts first, so that a set holds nothing while it
   /// waits for that one.
@@ -233,6 +235,7 @@ class REDLOCK_API lock_manager {
   ///
   /// `o` is as for acquire(), but `wait`, `max_attempts`, the retry policy and `label` are ignored,
   /// and `owner`, `permits` and `fenced` are refused. Pass a fence along with the token yourself.
+  /// `give_up_after` is honoured.
   ///
   /// Guarded nodes have no vote, so the call can fail with `no_quorum` for a minute after a
   /// restart. Nodes that deny INFO do vote, which is unsafe in that minute.

@@ -51,6 +51,8 @@ class REDLOCK_API mutex {
   ///
   /// `o.wait` and `o.max_attempts` are ignored, since each call says how long it waits. `o.owner`
   /// makes the lock re-entrant, but not the mutex. `o.stop` ends all waits for this mutex.
+  /// `o.give_up_after` limits each call that locks, including its wait for other threads. With that
+  /// limit, several threads may wait on the nodes at once.
   mutex(lock_manager& locks, std::string_view resource, const lock_options& o = {});
   mutex(const mutex&) = delete;
   mutex& operator=(const mutex&) = delete;
@@ -63,6 +65,7 @@ class REDLOCK_API mutex {
   /// Throws: lock_error with one of these codes:
   /// - `bad_configuration`, `cancelled`, `shut_down`, `invalid_argument`, `limit_reached`: as for
   ///   lock_manager::acquire().
+  /// - `held_by_other`, `no_quorum`, `too_slow`: lock_options::give_up_after has passed.
   /// - `would_deadlock`: called on the thread of options::loop, where try_lock() returns false.
   /// - `lost`, `too_slow`: with an owner, the lock that it would share has ended or is about to.
   void lock();

@@ -13,7 +13,8 @@
 ///
 /// `with` acquires the lock like `acquire`, calls `f` once on the calling thread, and releases the
 /// lock. It blocks for up to `lock_options::wait`, while `f` runs, and for up to one node timeout
-/// to release. `f` takes one or both of these, in this order:
+/// to release. `lock_options::give_up_after` limits only the acquire. `f` takes one or both of
+/// these, in this order:
 /// - A `const lease&`. Check `held()` right before each effect. It reads the clock, so it is
 ///   correct even after a process pause, when the stop request may be late.
 /// - A `std::stop_token`, for work that sleeps or blocks. It is stopped with the lease's token, and
