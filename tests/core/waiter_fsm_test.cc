@@ -36,6 +36,12 @@ class one_who_waits {
   void call() {
     say([&](const auto& c) { return waiter.on_wakeup({.from = 1}, c); });
   }
+  void give_up() {
+    say([&](const auto& c) {
+      waiter.on_finished(c.port, false);
+      return c.retry_at;
+    });
+  }
   void shorten_pause(nanoseconds span) { until_ = now_ + span; }
   void pass(nanoseconds span) { now_ += span; }
 
@@ -177,6 +183,19 @@ TEST(AWaiter, StaysListedIfAPollCrossesItsWakeUp) {  // W9
     if (reply_comes_first) one.answer(answer::refused);
     one.call();
     EXPECT_TRUE(one.waiter.is_listed(1));
+  }
+}
+
+TEST(AWaiter, LeavesTwiceIfItsPollMayHaveCrossedAWakeUp) {  // W9
+  for (const bool has_polled : {false, true}) {
+    one_who_waits one;
+    one.hear_all();
+    one.lose();
+    one.answer(answer::refused);
+    if (has_polled) one.waiter.on_prompt();
+    one.join();
+    one.give_up();
+    EXPECT_EQ(one.sent(), verbs(has_polled ? 2 : 1, verb::leave));
   }
 }
 

@@ -431,13 +431,18 @@ time_point waiter_fsm::earliest_attempt(const context& c) const noexcept {
 
 // An unused turn goes to the next waiter, or the lock would stay idle until a poll (W9).
 void waiter_fsm::on_finished(request_port& port, bool was_granted) noexcept {
+  const node_set listed = listed_ & port.lock().context().nodes.reachable();
   leave_queues(port, was_granted);
   const bool is_permit = port.lock().context().config->mode == lock_mode::permit;
   const bool is_woken = state_ == state::woken;
   // A waiter that got the lock has normally used its turn. The exception is a semaphore's waiter
   // that was woken during its winning attempt. That wake-up means that another permit is free.
   const bool has_unused_turn = was_granted ? is_woken && is_permit : is_woken || was_woken();
-  if (has_unused_turn) pass_turn(port);
+  if (has_unused_turn) return pass_turn(port);
+  // A poll may have added the entry again after a wake-up that is still on its way. The leave above
+  // then only removes that entry. A second one finds none, and passes the reservation on.
+  if (was_granted || (!is_rejoining_ && !may_have_rejoined_)) return;
+  for (const node_id n : listed) port.leave(n, queueing::none, false);
 }
 
 // Asks the node that woke this waiter to wake the next one instead.
