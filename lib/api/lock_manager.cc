@@ -94,6 +94,7 @@ void start_lease(const std::shared_ptr<runtime>& rt, std::vector<std::string> re
   if (!config) return lease_state::refuse(*rt, w, config.error());
   if (!o.owner.empty()) from.owner_name = o.owner;
   if (!o.label.empty() && from.attempt == 0) from.label = o.label;
+  from.give_up_after = o.give_up_after;
   lease_state::begin(rt, std::move(resources), *config, std::move(from), o.stop, w);
 }
 

@@ -81,17 +81,21 @@ result<void> mutex::take(nanoseconds wait) {
   if (locks_.is_called_on_its_loop()) return fail(errc::would_deadlock);
   const detail::runtime& rt = *locks_.runtime_;
   const clock::time_point start = rt.now();
-  const auto left = [&] {
-    return wait == wait_forever ? wait : std::max(wait - (rt.now() - start), nanoseconds{0});
+  const auto left = [&](nanoseconds all) {
+    return all == wait_forever || all <= nanoseconds{0}
+               ? all
+               : std::max(all - (rt.now() - start), nanoseconds{0});
   };
   // A further pass needs another thread to have locked the mutex meanwhile.
   for (;;) {
-    const result<bool> has_turn = take_turn(left());
+    const result<bool> has_turn = take_turn(std::min(left(wait), left(options_.give_up_after)));
     if (!has_turn) return fail(has_turn.error());
     // Also ends the turn if acquire() throws std::bad_alloc.
     const auto end = [](mutex* m) { m->clear(m->is_acquiring_); };
     const std::unique_ptr<mutex, decltype(end)> turn(*has_turn ? this : nullptr, end);
-    result<lease> granted = locks_.acquire(resource_, options(*has_turn ? left() : nanoseconds{0}));
+    lock_options o = options(left(wait));
+    o.give_up_after = left(o.give_up_after);
+    result<lease> granted = locks_.acquire(resource_, o);
     if (!granted) return fail(std::move(granted).error());
     const std::lock_guard lock(guard_);
     // With permits or an owner, two threads can be granted. The later lease is released.
@@ -103,13 +107,17 @@ result<void> mutex::take(nanoseconds wait) {
 
 // Returns false if the wait ends while another thread is still acquiring. The caller must then try
 // once itself, since that thread may be waiting for the nodes and not for a holder (W15).
+//
+// With give_up_after, there would be no time for that try. So no thread takes the turn, and each
+// acquires as soon as the mutex is unlocked.
 result<bool> mutex::take_turn(nanoseconds wait) {
+  if (options_.give_up_after <= nanoseconds{0}) return false;
   const auto is_free = [this] { return !is_locked_ && !is_acquiring_; };
   std::unique_lock lock(guard_);
   const bool was_cut = locks_.runtime_->wait(turn_ended_, lock, options_.stop, wait, is_free);
   if (is_free()) {
-    is_acquiring_ = true;
-    return true;
+    is_acquiring_ = options_.give_up_after == wait_forever;
+    return is_acquiring_;
   }
   if (options_.stop.stop_requested()) return errc::cancelled;
   if (!is_locked_ && !was_cut) return false;
@@ -122,7 +130,12 @@ void mutex::clear(bool& flag) noexcept {
   const std::lock_guard lock(guard_);
   flag = false;
   // Notifies under the lock, since the woken thread may lock, unlock and destroy the mutex.
-  if (!is_locked_ && !is_acquiring_) turn_ended_.notify_one();
+  if (is_locked_ || is_acquiring_) return;
+  if (options_.give_up_after == wait_forever) {
+    turn_ended_.notify_one();
+  } else {
+    turn_ended_.notify_all();
+  }
 }
 
 }  // namespace redlock

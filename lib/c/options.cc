@@ -39,6 +39,10 @@ struct number {
   [[nodiscard]] nanoseconds time() const {
     return std::chrono::milliseconds{up_to(nanoseconds::max().count() / 1'000'000)};
   }
+  [[nodiscard]] nanoseconds limit() const {
+    if (value < -1) must_be("-1 (no limit) or at least 0");
+    return value == -1 ? wait_forever : time();
+  }
 };
 
 struct option {
@@ -109,11 +113,9 @@ constexpr std::array table{
     option{"stop_margin_ms", acquire_use | election_use,
            [](all& o, number v) { o.election.stop_margin = o.lock.stop_margin = v.time(); }},
 
-    option{"wait_ms", acquire_use,
-           [](all& o, number v) {
-             if (v.value < -1) v.must_be("-1 (no limit) or at least 0");
-             o.lock.wait = v.value == -1 ? wait_forever : v.time();
-           }},
+    option{"wait_ms", acquire_use, [](all& o, number v) { o.lock.wait = v.limit(); }},
+    option{"give_up_after_ms", acquire_use,
+           [](all& o, number v) { o.lock.give_up_after = v.limit(); }},
     option{"max_attempts", acquire_use, [](all& o, number v) { o.lock.max_attempts = v.count(); }},
     option{"retry_delay_ms", acquire_use, [](all& o, number v) { o.lock.retry_delay = v.time(); }},
     option{"retry_max_ms", acquire_use, [](all& o, number v) { o.lock.retry_max = v.time(); }},

@@ -179,6 +179,19 @@ TEST_F(the_c_api, shows_who_holds_a_lock_and_for_how_long) {
   EXPECT_STREQ(redlock_inspection_holder(other.get(), 0, nullptr), "theirs");
 }
 
+TEST_F(the_c_api, ends_an_endless_wait_at_give_up_after) {
+  const c_lease held = acquire("r", c_options({{"give_up_after_ms", -1}}));
+  const auto status_with = [&](std::int64_t limit) {
+    redlock_lease* none = nullptr;
+    const auto o = c_options({{"wait_ms", -1}, {"give_up_after_ms", limit}});
+    return redlock_acquire(locks, "r", 1, o.get(), nullptr, &none, nullptr);
+  };
+  EXPECT_EQ(status_with(20), REDLOCK_HELD_BY_OTHER);
+  EXPECT_EQ(status_with(0), REDLOCK_TOO_SLOW);
+  refused(redlock_options_set_int(c_options({}).get(), "give_up_after_ms", -2, &message),
+          "must be -1 (no limit) or at least 0, but is -2");
+}
+
 TEST_F(the_c_api, fails_an_inspection_that_too_few_nodes_answer) {
   nodes[0].kill();
   nodes[1].kill();

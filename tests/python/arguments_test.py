@@ -65,7 +65,8 @@ def test_every_option_refuses_a_wrong_type(locks, function, option):
 
 @pytest.mark.parametrize(("function", "option"), list(options_of("timedelta")))
 def test_every_time_refuses_what_is_no_duration(locks, function, option):
-    for time in (float("nan"), float("inf"), -1e-12, 1e18, 10**400, timedelta(-1), timedelta.max):
+    negative = () if option == "give_up_after" else (-1e-12, timedelta(-1))
+    for time in (float("nan"), float("inf"), 1e18, 10**400, timedelta.max, *negative):
         with pytest.raises(ValueError, match=f"^{option} must be between 0 and .* seconds"):
             use(locks, function, **{option: time})
     for time in ("10", True, 1j, [1]):

@@ -27,6 +27,29 @@ def test_a_block_holds_the_lock_until_it_ends(locks, rival, name):
         assert later.fence > lease.fence > 2**32
 
 
+def test_give_up_after_ends_the_default_wait_with_its_cause(locks, name, servers):
+    limited = locks.lock(name, give_up_after=timedelta(milliseconds=50))
+    with locks.lock(name, give_up_after=PATIENCE):
+        with pytest.raises(r.HeldByOther):
+            limited.acquire()
+        with pytest.raises(r.HeldByOther):
+            asyncio.run(limited.acquire_async())
+    with servers.stopped(2), pytest.raises(r.NoQuorum, match=r"give_up_after \(2000 ms\)"):
+        locks.lock(name, give_up_after=2).acquire()
+    servers.await_release(name)
+
+
+@pytest.mark.parametrize("left", [0, -1, -1e-12, -1e18, timedelta(-1)])
+def test_a_request_without_time_left_is_too_slow(locks, name, left):
+    with pytest.raises(r.TooSlow, match="give_up_after left no time"):
+        locks.lock(name, wait=left, give_up_after=left).acquire()
+
+
+def test_a_mutex_refuses_give_up_after(locks, name):
+    with pytest.raises(TypeError, match=r"use locks.lock\(name, give_up_after"):
+        locks.mutex(name, give_up_after=1)
+
+
 def test_the_default_wait_lasts_until_the_release(locks, rival, name, servers):
     with ThreadPoolExecutor() as pool:
         with rival.lock(name):

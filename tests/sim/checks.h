@@ -255,9 +255,8 @@ enum class exemption : std::uint8_t {
   delayed_join,     // A waiter awaits the reply to a join that a fault has delayed (W6).
   delayed_message,  // A message that a fault delayed is still in transit.
   distant_lead,     // The lead is far away, so the client learns of the waiter late (W13).
-  // The end of a wait can cut an attempt short (G4). The attempts of one try share a timeout, and
-  // so
-  // do the rounds of an adoption (E7, G8).
+  // The end of a wait, or give_up_after, can cut an attempt short (G4, A9). The attempts of one try
+  // share a timeout, and so do the rounds of an adoption (E7, G8).
   shared_timeout,
   first_connection,  // A new manager may still be connecting and loading scripts.
   expired_lease,     // An expiry wakes nobody, so the first waiter that polls gets the lock (W6).

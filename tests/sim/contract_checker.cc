@@ -42,6 +42,12 @@ bool is_documented(const public_call& call, errc code) {
   return false;
 }
 
+// Returns the give_up_after that applies to the call.
+ns limit_of(const public_call& call) {
+  const bool applies = call.kind == call_kind::acquire || call.kind == call_kind::adopt;
+  return (applies ? call.options.give_up_after : wait_forever).count();
+}
+
 std::size_t key_of_failure(const public_call& call, const failure& why) {
   return call.is_set ? index_of_key(why.resource()) : call.key;
 }
@@ -64,6 +70,7 @@ public_call& contract_checker::begin(public_call call) {
   }
   calls_.push_back(std::move(call));
   watch(calls_.back());
+  watch_limit(calls_.back());
   return calls_.back();
 }
 
@@ -91,6 +98,17 @@ void contract_checker::watch(public_call& call) {
   }
   if (deadline > run_.now()) return run_.at(deadline, [this, &call] { watch(call); });
   expect(run_.tolerates(check::call_deadline), call, "outlives its deadline");
+}
+
+// Nothing but a pause of the client extends lock_options::give_up_after (A9).
+void contract_checker::watch_limit(public_call& call) {
+  const ns limit = limit_of(call);
+  if (limit > no_time / 2 || call.end != no_time || run_.is_over || !host_.is_alive()) return;
+  // The extra 1 % allows for a slow client clock.
+  const real due = call.start + limit + limit / 100;
+  const real deadline = std::max(due, host_.resumes_at()) + callback_delay_max;
+  if (deadline > run_.now()) return run_.at(deadline, [this, &call] { watch_limit(call); });
+  expect(false, call, "outlives its give_up_after");
 }
 
 // Returns the deadline without any exemption.
@@ -273,6 +291,14 @@ std::size_t contract_checker::keys_lasting(const public_call& call, real until) 
 
 // ---- Failures ----
 
+// True if give_up_after may have ended the call. A queued acquire gives up at most three rounds
+// early, and a fenced set four (A9). Longer rounds than a node timeout do not count.
+bool contract_checker::may_be_out_of_time(const public_call& call) const {
+  const ns round = options_.node_timeout.count();
+  const ns took = host_.clock.at(run_.now()) - host_.clock.at(call.start);
+  return limit_of(call) - took <= round * (call.is_set && call.options.fenced ? 4 : 3);
+}
+
 // Checks that an acquire waits until the end of its wait, unless its attempts are limited (G4).
 void contract_checker::check_whole_wait(const public_call& call, errc code) {
   const lock_options& o = call.options;
@@ -280,6 +306,7 @@ void contract_checker::check_whole_wait(const public_call& call, errc code) {
       o.max_attempts != 0 || o.policy == retry_policy::spin) {
     return;
   }
+  if (may_be_out_of_time(call)) return;
   run_.seen.saw_judged(check::whole_wait);
   expect(host_.clock.at(run_.now()) - host_.clock.at(call.start) >= o.wait.count(), call,
          "gives up before the end of its wait");
@@ -384,8 +411,9 @@ bool contract_checker::excuses_timeout(const public_call& call, std::size_t key,
          exempts(exemption::reconnect, on_a_path(was_cut_off)) ||
          exempts(exemption::first_connection, on_a_path(was_connecting)) ||
          exempts(exemption::paused_client, host_.resumes_at() > 0 && host_.resumes_at() >= since) ||
-         exempts(exemption::shared_timeout,
-                 call.options.wait.count() > 0 || call.options.permits > 1) ||
+         exempts(exemption::shared_timeout, call.options.wait.count() > 0 ||
+                                                call.options.permits > 1 ||
+                                                may_be_out_of_time(call)) ||
          exempts(exemption::fence_raises, may_raise_too_long) ||
          exempts(exemption::slow_network, !p.is_quick()) ||
          exempts(exemption::overload, p.is_overloaded()) ||

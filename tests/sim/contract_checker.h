@@ -76,6 +76,8 @@ class contract_checker {
   };
 
   void watch(public_call& call);
+  void watch_limit(public_call& call);
+  [[nodiscard]] bool may_be_out_of_time(const public_call& call) const;
   [[nodiscard]] real deadline_of(const public_call& call) const;
   [[nodiscard]] std::array<std::pair<exemption, ns>, 5> extensions_of(
       const public_call& call) const;

@@ -72,6 +72,7 @@ void draw_extremes(lock_options& o, const options& all, chance& random, std::int
     if (interval != o.ttl / 3) o.renewal = renewal::every(interval);
   }
   draw(o.stop_margin, 0, validity - interval.count() - 1);
+  draw(o.give_up_after, 0, wait_forever.count());
 }
 
 }  // namespace redlock::sim

@@ -172,6 +172,7 @@ constexpr std::array all_knobs{
     REDLOCK_SIM_KNOB(failbacks),
     REDLOCK_SIM_KNOB(uncorrected),
     REDLOCK_SIM_KNOB(paused_starts),
+    REDLOCK_SIM_KNOB(time_limits),
 };
 
 #undef REDLOCK_SIM_KNOB
@@ -672,8 +673,13 @@ void draw_slow_failovers(fault_profile& w, chance& c) {
 }  // namespace
 
 fault_profile fault_profile::drawn(std::uint64_t seed) {
-  if (seed % 4 == 0) return draw_covered_world(seed);
-  return seed % 3 == 0 ? drawn_with_owners(seed) : drawn_standalone(seed);
+  fault_profile w = seed % 4 == 0   ? draw_covered_world(seed)
+                    : seed % 3 == 0 ? drawn_with_owners(seed)
+                                    : drawn_standalone(seed);
+  // The worlds that judge the order of a queue, or the grants of a burst, need every acquire.
+  const bool may_give_up = w.contended + w.burst == 0 && !w.is_orderly();
+  if (may_give_up && chance(seed ^ 0x11'317U).of_1000(200)) w.time_limits = 400;
+  return w;
 }
 
 fault_profile fault_profile::drawn_standalone(std::uint64_t seed) {

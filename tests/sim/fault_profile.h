@@ -69,6 +69,8 @@ struct fault_profile {
   knob_value odd_options = 0;
   knob_value extremes = 0;     // Per mille of options that are drawn from their whole range.
   knob_value short_waits = 0;  // Per mille of acquires that wait for at most five node timeouts.
+  // Per mille of acquires and adoptions with a give_up_after, of up to ten node timeouts.
+  knob_value time_limits = 0;
   // Switch: the world tests a burst of acquires. Unless clients can pause, no acquire may then fail
   // with no_quorum.
   knob_value burst = 0;

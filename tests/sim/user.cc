@@ -38,6 +38,12 @@ void user::begin() {
   cancel_ = {};
   lock_options o = work_.options;
   o.stop = cancel_.get_token();
+  if (is_last_) {
+    o.give_up_after = wait_forever;
+  } else if (run_.random.of_1000(run_.profile.time_limits)) {
+    o.give_up_after = nanoseconds{
+        run_.random.upto(10 * run_.profile.node_timeout_ms * ms >> run_.random.upto(8))};
+  }
   auto& [detached, released] = work_.tokens;
   const auto stale = std::ranges::find_if(
       released, [this](const std::string& token) { return checker_.may_come_back(token); });

@@ -254,6 +254,7 @@ void use_a_lease(trial& r, std::shared_ptr<lock_manager> locks) {
   if (type == permit) o.permits = 2;
   std::stop_source cancel;
   if (one_in(4)) o.stop = cancel.get_token();
+  if (one_in(4)) o.give_up_after = up_to(one_in(2) ? 1ms : 20ms);
 
   const std::vector<std::string> both = {resource, resource + "+"};
   operation<lease> op = type == shared ? locks->acquire_shared_async(resource, o)
@@ -275,6 +276,8 @@ void use_a_lease(trial& r, std::shared_ptr<lock_manager> locks) {
     r.expect("acquire()", granted,
              {errc::cancelled, errc::held_by_other, errc::too_slow, errc::no_quorum, errc::lost,
               errc::invalid_argument});
+  } else if (o.give_up_after != wait_forever) {
+    r.expect("acquire()", granted, {errc::cancelled, errc::too_slow, errc::no_quorum});
   } else {
     r.expect("acquire()", granted, {errc::cancelled});
   }

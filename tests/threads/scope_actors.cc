@@ -35,7 +35,8 @@ void use_an_election(trial& r, std::shared_ptr<lock_manager> locks) {
 }
 
 void use_a_mutex(trial& r, lock_manager& locks) {
-  shared_mutex mutex(locks, r.new_resource(true), {.ttl = long_ttl});
+  const nanoseconds limit = one_in(3) ? nanoseconds{up_to(10ms)} : wait_forever;
+  shared_mutex mutex(locks, r.new_resource(true), {.ttl = long_ttl, .give_up_after = limit});
   std::atomic<int> writers = 0;
   const auto write = [&] {
     std::unique_lock lock(mutex, std::defer_lock);
@@ -58,7 +59,9 @@ void use_a_mutex(trial& r, lock_manager& locks) {
       try {
         one_in(4) ? read() : write();
       } catch (const lock_error& error) {
-        r.expect("a mutex", result<void>(error.why()), {});
+        const result<void> failed(error.why());
+        if (limit == wait_forever) r.expect("a mutex", failed, {});
+        r.expect("a mutex", failed, {errc::held_by_other, errc::no_quorum, errc::too_slow});
       }
     }
   };

@@ -177,7 +177,9 @@ result<void> check_ranges(const options& o) {
 
 result<void> check_ranges(const lock_options& o, option_scope option) {
   constexpr nanoseconds zero{0};
-  for (const auto& [name, given] : {std::pair{option("wait"), o.wait},
+  // A request whose deadline has passed gives its negative time to both options, and is too slow.
+  const nanoseconds wait = o.give_up_after <= zero ? zero : o.wait;
+  for (const auto& [name, given] : {std::pair{option("wait"), wait},
                                     {option("min_validity"), o.min_validity},
                                     {option("stop_margin"), o.stop_margin}}) {
     if (given < zero) return must_be(name, "at least 0", shown(given));

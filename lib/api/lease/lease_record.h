@@ -47,6 +47,7 @@ class lease_record {
   [[nodiscard]] bool is_held() const noexcept {  // between granted() and ended()
     return entry_.stage == lock_inventory::stage::held;
   }
+  [[nodiscard]] core::time_point began_at() const noexcept { return entry_.since; }  // of the wait
   [[nodiscard]] std::uint64_t fence() const noexcept { return entry_.fence; }
   [[nodiscard]] std::string_view label() const noexcept { return entry_.label.view(); }
 

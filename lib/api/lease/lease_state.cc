@@ -6,6 +6,7 @@
 #include "client/operations/multi_lock_session.h"
 #include "protocol/errors.h"
 #include "protocol/stored_format.h"
+#include "redlock/detail/option_name.h"
 
 namespace redlock::detail {
 namespace {
@@ -42,6 +43,29 @@ failure restated(const failure& why, errc code, std::string explanation) {
 
 }  // namespace
 
+// Ends the acquire at its limit (A9). Made and destroyed on the loop thread. It counts as a
+// waiter's timer, so that a burst of them cannot delay renewals and stop signals (A5).
+class lease_state::limit_timer final : private client::timer {
+ public:
+  limit_timer(lease_state& state, client::time_limit given) : limit(given), state_(state) {
+    timers().set(*this, limit.end, client::timer_kind::wait);
+  }
+  limit_timer(const limit_timer&) = delete;
+  limit_timer& operator=(const limit_timer&) = delete;
+  ~limit_timer() { timers().clear(*this); }
+
+  const client::time_limit limit;
+
+ private:
+  // The call destroys this object.
+  void on_time(core::time_point now) noexcept override { state_.session_->give_up(now); }
+  [[nodiscard]] client::timer_queue& timers() noexcept {
+    return state_.runtime_->driver().loop().timers();
+  }
+
+  lease_state& state_;
+};
+
 // ---- The handle's side: any thread ----
 
 lease_state::lease_state(std::shared_ptr<runtime> rt, std::vector<std::string> resources)
@@ -58,6 +82,9 @@ void lease_state::begin(const std::shared_ptr<runtime>& rt, std::vector<std::str
                         core::lock_config config, origin&& from, const std::stop_token& stop,
                         recipient<lease> w) {
   if (stop.stop_requested()) return refuse(*rt, w, errc::cancelled);
+  if (from.give_up_after <= nanoseconds{0}) {
+    return refuse(*rt, w, {errc::too_slow, bare_option("give_up_after").text() + " left no time"});
+  }
   const auto state = std::make_shared<lease_state>(rt, std::move(resources));
   if (w.how != delivery::executor && from.attempt == 0)
     config.wait = state->limit_wait(config.wait);
@@ -272,6 +299,12 @@ void lease_state::deliver(recipient<T>& to, result<T> r) {
 void lease_state::start(const core::lock_config& config, origin&& from, std::stop_token stop,
                         std::stop_token abandoned) {
   if (runtime_->driver().is_closing()) return on_gave_up(errc::shut_down);
+  const core::time_point began = record_.began_at();
+  if (from.give_up_after < core::never - began) {
+    client::time_limit span{.start = began, .end = began + from.give_up_after};
+    span.has_started_late = span.is_half_over(runtime_->now());
+    limit_ = std::make_unique<limit_timer>(*this, span);
+  }
   if (auto ok = open(config, std::move(from)); !ok) return on_gave_up(std::move(ok).error());
   if (acquiring_.target == nullptr) return;
   const core::nanoseconds long_wait = runtime_->options().long_wait;
@@ -333,6 +366,7 @@ std::unique_ptr<lease_state::stop_hook> lease_state::cancel_on(std::stop_token s
 void lease_state::stop_waiting() noexcept {
   cancel_.reset();
   abandon_.reset();
+  limit_.reset();
   record_.stop_waiting();
 }
 
@@ -363,6 +397,10 @@ void lease_state::release_unobserved() {
   if (session_ != nullptr && (session_->is_held() || session_->is_lost())) {
     session_->release(runtime_->now());
   }
+}
+
+client::time_limit lease_state::limit() const noexcept {
+  return limit_ != nullptr ? limit_->limit : client::time_limit{};
 }
 
 void lease_state::on_acquired(const client::grant& g) noexcept {

@@ -39,6 +39,7 @@ class lease_state final : public client::lock_observer,
     std::string label = {};       // also for an acquire, where empty stands for the client's name
     std::string owner_name = {};  // lock_options::owner
     bool is_campaign = false;     // of an election
+    nanoseconds give_up_after = wait_forever;
   };
 
   // Any thread. Fails an acquire or an adoption before it has started.
@@ -78,6 +79,7 @@ class lease_state final : public client::lock_observer,
     bool was_held = false;
   };
   using stop_hook = std::stop_callback<std::function<void()>>;
+  class limit_timer;
 
   // These may be called from any thread.
   void acquire(const core::lock_config& config, origin&& from, std::stop_token stop,
@@ -101,6 +103,7 @@ class lease_state final : public client::lock_observer,
 
   // Overrides of client::lock_observer.
   std::string_view label() const noexcept override { return record_.label(); }
+  client::time_limit limit() const noexcept override;
   void on_acquired(const client::grant& g) noexcept override;
   void on_gave_up(failure why) noexcept override;
   void on_denied(const failure& why) noexcept override { record_.waiting(why); }
@@ -169,6 +172,7 @@ class lease_state final : public client::lock_observer,
   recipient<void> releasing_;
   std::unique_ptr<stop_hook> cancel_;   // Cancels the acquire when lock_options::stop is requested.
   std::unique_ptr<stop_hook> abandon_;  // Cancels it when the caller abandons the operation.
+  std::unique_ptr<limit_timer> limit_;  // Ends it at lock_options::give_up_after.
 };
 
 }  // namespace redlock::detail

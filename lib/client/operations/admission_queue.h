@@ -59,6 +59,8 @@ class admission_queue final : private timer {
   void update(ticket& t, const core::lock_operation& op, lock_session& s, core::time_point now);
   void leave(ticket& t, core::time_point now) noexcept;
 
+  [[nodiscard]] bool has_queue() const noexcept { return queued_ != 0; }
+
   // Opens up to `most` attempts for which there is room, and returns their number.
   std::size_t admit(std::size_t most, core::time_point now) noexcept;
   // Sets the timer that detects a stall. Returns true if admit() has more to do.

@@ -203,6 +203,9 @@ void lock_session::acquire(core::time_point now) noexcept {
   // The wait may have ended already, while this session was queued behind another acquire of the
   // same owner (E9).
   if (op_.scheduler().is_ending()) return;
+  // A call can also have queued for the loop (A5), or behind another of its owner.
+  const time_limit limit = notifier_.observer().limit();
+  if (limit.is_set() && limit.is_half_over(now) && gives_up_if_late(now)) return;
   coordinator_.before_acquire(wait_context());
   const auto early = config_->fair ? services_.keys.enter(key_state_, *this) : std::nullopt;
   const bool has_followed = op_.where() == core::lock_operation::state::queued;
@@ -225,7 +228,23 @@ void lock_session::follow(core::time_point now) noexcept {
   step({input_kind::queue}, now, [&](core::outbox& out) { op_.queue(now, out); });
 }
 
+// Every queue is first in, first out, so under lasting overload its head is about to run out of
+// time. If it made an attempt anyway, so would the next one, and none would ever be granted (A9).
+bool lock_session::gives_up_if_late(core::time_point now) noexcept {
+  time_limit limit = notifier_.observer().limit();
+  if (!limit.is_set()) return false;
+  // A waiter that knows of other clients joins their queue before its first attempt (W5).
+  const bool joins_first = admission.is_idle() && config_->fair && config_->wait.count() > 0 &&
+                           !services_.keys.others_at(key()).empty();
+  if (joins_first) limit.round_trips += time_limit::usual_round_trips;
+  if (!limit.is_too_short(nodes(), *config_, now)) return false;
+  give_up(now);
+  return true;
+}
+
 void lock_session::on_admitted(core::time_point now) noexcept {
+  was_held_back_ = true;
+  if (gives_up_if_late(now)) return;
   step({input_kind::on_admitted}, now, [&](core::outbox& out) { op_.on_timer({}, now, out); });
 }
 
@@ -237,7 +256,10 @@ void lock_session::attempt_early(core::early_attempt how, core::time_point now) 
 }
 
 void lock_session::reach_head(core::time_point not_before, core::time_point now) noexcept {
-  if (!op_.scheduler().is_early()) coordinator_.before_acquire(wait_context());
+  if (!op_.scheduler().is_early()) {
+    if (gives_up_if_late(now)) return;
+    coordinator_.before_acquire(wait_context());
+  }
   step({input_kind::reach_head}, now,
        [&](core::outbox& out) { op_.reach_head(not_before, now, out); });
 }
@@ -268,6 +290,15 @@ void lock_session::notice_detached(core::time_point now) noexcept {
 
 void lock_session::cancel(core::time_point now) noexcept {
   step({input_kind::cancel}, now, [&](core::outbox& out) { op_.cancel(now, out); });
+}
+
+void lock_session::give_up(core::time_point now) noexcept {
+  if (!op_.lock().is_pending()) return;
+  lock_observer& observer = notifier_.observer();
+  failure why = why_out_of_time(observer.limit());
+  notifier_.on_out_of_time();
+  cancel(now);
+  observer.on_out_of_time(std::move(why));
 }
 
 void lock_session::renew(core::time_point now, std::uint64_t fence) noexcept {
@@ -478,13 +509,15 @@ void lock_session::notify(core::event e, core::time_point now) noexcept {
 }
 
 void lock_session::set_has_lease(bool has_lease) noexcept {
-  if (std::exchange(has_lease_, has_lease) != has_lease)
-    services_.loop.leases().lanes[lane()].leases += has_lease ? 1 : -1;
+  if (has_lease_ == has_lease) return;
+  has_lease_ = has_lease;
+  services_.loop.leases().lanes[lane()].leases += has_lease ? 1 : -1;
 }
 
 void lock_session::set_failing(bool is_failing) noexcept {
-  if (std::exchange(is_failing_, is_failing) != is_failing)
-    services_.loop.leases().failing += is_failing ? 1 : -1;
+  if (is_failing_ == is_failing) return;
+  is_failing_ = is_failing;
+  services_.loop.leases().failing += is_failing ? 1 : -1;
 }
 
 failure lock_session::why_waiting() const {
@@ -495,6 +528,37 @@ failure lock_session::why_waiting() const {
   // error() is `not_held` until an attempt has failed. Until then, the acquire is waiting only for
   // the nodes, so report `no_quorum`.
   return failure_for(op_.error() == errc::not_held ? errc::no_quorum : op_.error());
+}
+
+// An attempt that the limit cuts short says nothing, so an earlier result stands. Without one, the
+// evidence is weighed in this order: the manager's own leases, an outage, a holder, overload.
+failure lock_session::why_out_of_time(const time_limit& limit) const {
+  const bool is_waiting = op_.lock().is_pending();
+  const bool is_held_here = is_waiting && key_state_.queues.is_full(config_->permits);
+  if (has_result() && (!is_held_here || op_.error() == errc::held_by_other)) return why_waiting();
+  if (is_held_here) return behind_own_manager();
+
+  const core::time_point now = services_.loop.now();
+  const auto explain = [&](errc code, const core::ballot& b) {
+    return report_.explain_limit(code, b, limit, op_, nodes(), now);
+  };
+  const bool is_overloaded =
+      was_held_back_ || limit.has_started_late || services_.admission.has_queue();
+  core::node_set late = limit.silent_nodes(nodes(), services_.loop.timeouts().now());
+  if (!is_overloaded) late = late | limit.slow_nodes(nodes());
+  const core::ballot votes = votes_so_far(op_, nodes(), late);
+  if (lacks_quorum(votes)) return explain(errc::no_quorum, votes);
+  if (!votes.no().empty() && votes.has_quorum_of_replies())
+    return explain(errc::held_by_other, votes);
+  if (is_waiting && op_.scheduler().log().presumes_holder() && key_state_.is_taken)
+    return behind_own_manager();
+  if (!is_overloaded) {
+    const core::node_set owing = nodes().eligible() - nodes().answering(now);
+    const core::ballot all =
+        votes_so_far(op_, nodes(), op_.has_open_attempt() ? votes.pending() : owing);
+    if (lacks_quorum(all)) return explain(errc::no_quorum, all);
+  }
+  return too_slow_for(limit);
 }
 
 failure lock_session::failure_for(errc code) const {

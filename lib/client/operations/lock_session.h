@@ -51,6 +51,7 @@ class lease_notifier {
             {op.id(), op.attempt(), op.fence(), op.valid_until(), observer_->label()});
         break;
       case core::event::gave_up:
+        if (is_out_of_time_) break;
         observer_->on_gave_up(explain(is_closing_ ? errc::shut_down : op.error()));
         break;
       case core::event::renewed:
@@ -75,13 +76,16 @@ class lease_notifier {
 
   // From now on, an acquire that gives up reports errc::shut_down.
   void on_closing() noexcept { is_closing_ = true; }
+  // The session reports the end of this acquire itself.
+  void on_out_of_time() noexcept { is_out_of_time_ = true; }
   [[nodiscard]] bool is_closing() const noexcept { return is_closing_; }
   [[nodiscard]] lock_observer& observer() const noexcept { return *observer_; }
 
  private:
   std::shared_ptr<lock_observer> observer_;
   std::uint8_t nodes_held_ = 0;  // The count that the observer was last told.
-  bool is_closing_ = false;
+  bool is_closing_ : 1 = false;
+  bool is_out_of_time_ : 1 = false;
 };
 
 class watchers;
@@ -158,6 +162,7 @@ class lock_session final : public session, public sender, public core::local_que
   // queue.
   void attempt_early(core::early_attempt how, core::time_point now) noexcept;
   void cancel(core::time_point now) noexcept override;
+  void give_up(core::time_point now) noexcept override;
   void renew(core::time_point now) noexcept override { renew(now, 0); }
   void renew_for(core::milliseconds ttl, core::time_point now) noexcept override;
   void release(core::time_point now) noexcept override;
@@ -196,6 +201,13 @@ class lock_session final : public session, public sender, public core::local_que
     return op_.where() == core::lock_operation::state::pausing;
   }
   [[nodiscard]] failure why_waiting() const override;
+  // Returns the failure of an acquire that `limit` ends while it waits for this session (A9).
+  [[nodiscard]] failure why_out_of_time(const time_limit& limit) const;
+  // True if an attempt has failed, and still explains the wait.
+  [[nodiscard]] bool has_result() const noexcept {
+    return op_.lock().is_pending() && op_.error() != errc::not_held &&
+           !op_.scheduler().log().presumes_holder();
+  }
   [[nodiscard]] bool is_held() const noexcept override { return op_.lock().is_held(); }
   [[nodiscard]] bool is_lost() const noexcept override {
     return op_.lock().state() == core::lock_state::lost;
@@ -240,6 +252,7 @@ class lock_session final : public session, public sender, public core::local_que
   using input_kind = operation_input::kind;
   template <class Input>
   void step(operation_input traced, core::time_point now, Input input) noexcept;
+  [[nodiscard]] bool gives_up_if_late(core::time_point now) noexcept;
   void prepare_input(core::time_point now) noexcept;
   void dispatch(core::lock_operation::state before, core::time_point now) noexcept;
   void set_timers(core::time_point now) noexcept;
@@ -287,9 +300,10 @@ class lock_session final : public session, public sender, public core::local_que
   vote_report report_;
   [[no_unique_address]] lease_notifier notifier_;
   stage stage_ = stage::active;
-  bool has_lease_ = false, is_failing_ = false;  // How lease_risk counts this session.
-  core::lock_operation::interest interest_{};    // The value last passed to watch_nodes().
-  std::uint32_t pending_ = 0;                    // The number of commands without a result.
+  bool has_lease_ : 1 = false, is_failing_ : 1 = false;  // How lease_risk counts this session.
+  bool was_held_back_ : 1 = false;             // True once an attempt has waited for admission.
+  core::lock_operation::interest interest_{};  // The value last passed to watch_nodes().
+  std::uint32_t pending_ = 0;                  // The number of commands without a result.
   [[no_unique_address]] round_timeout timeout_;
   core::attempt_id attempts_ = 0;  // The last attempt that was counted in the metrics.
   wait_coordinator coordinator_;

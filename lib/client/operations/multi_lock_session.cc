@@ -19,6 +19,7 @@ class multi_lock_session::member_observer final : public lock_observer {
   [[nodiscard]] bool is_complete() const noexcept { return set_->plan_.is_complete(); }
 
   std::string_view label() const noexcept override { return set_->observer_->label(); }
+  time_limit limit() const noexcept override { return set_->limit_of_members(); }
 
   void on_acquired(const grant& g) noexcept override {
     if (!is_current()) return;
@@ -30,7 +31,7 @@ class multi_lock_session::member_observer final : public lock_observer {
   void on_gave_up(failure why) noexcept override {
     if (!is_current()) return;
     const core::attempt_id attempts = set_->drop_member(i_)->attempts();
-    set_->why_ = set_->named(i_, why);
+    set_->setback_ = set_->why_ = set_->named(i_, why);
     // A temporary denial, such as expired credentials, must not end the set's wait (D8). But the
     // set first requests each resource without a wait, and a denial fails such a request with
     // bad_configuration. So report a temporary denial to the state machine as no_quorum.
@@ -40,6 +41,13 @@ class multi_lock_session::member_observer final : public lock_observer {
     set_->plan_.on_refused(i_, is_transient ? errc::no_quorum : why.code(), set_->loop_.now(),
                            attempts);
     set_->follow_plan();
+  }
+
+  void on_out_of_time(failure why) noexcept override {
+    if (!is_current()) return;
+    set_->drop_member(i_);
+    const bool is_known = why.code() == errc::held_by_other || !set_->setback_;
+    set_->fail(is_known ? set_->named(i_, why) : *set_->setback_);
   }
 
   bool is_held() const noexcept override {
@@ -64,7 +72,7 @@ class multi_lock_session::member_observer final : public lock_observer {
   void on_renew_failed(failure why) noexcept override {
     if (!is_current()) return;
     if (!is_complete()) {
-      set_->why_ = set_->named(i_, why);
+      set_->setback_ = set_->why_ = set_->named(i_, why);
       if (why.votes().refused == 0) return;
       set_->plan_.on_key_missing(i_, set_->loop_.now());
       set_->follow_plan();
@@ -291,7 +299,48 @@ void multi_lock_session::fail(failure why) noexcept {
 }
 
 void multi_lock_session::cancel(core::time_point) noexcept {
-  if (!has_reported_) fail(errc::cancelled);
+  if (has_reported_) return;
+  const std::optional<failure> setback = last_setback();
+  const failure why = setback ? *setback : why_waiting();
+  fail(failure(errc::cancelled, why.votes(), {why.nodes().begin(), why.nodes().end()})
+           .about(why.resource()));
+}
+
+void multi_lock_session::give_up(core::time_point) noexcept {
+  if (has_reported_) return;
+  if (std::optional<failure> setback = last_setback()) return fail(*std::move(setback));
+  const time_limit limit = observer_->limit();
+  const std::optional<std::size_t> i = awaited();
+  fail(i ? named(*i, members_[*i].its_session->why_out_of_time(limit)) : too_slow_for(limit));
+}
+
+// A fenced set takes another round trip to give all resources one fence. Once a resource has been
+// attempted, the others need no margin, or each set might be admitted only in part.
+time_limit multi_lock_session::limit_of_members() const noexcept {
+  if (plan_.has_failed()) return {.end = {}};  // The remaining sessions are about to be cancelled.
+  time_limit limit = observer_->limit();
+  if (!limit.is_set()) return limit;
+  const bool has_begun = std::ranges::any_of(members_, [](const member& m) {
+    return m.its_session != nullptr && m.its_session->attempts() > 0;
+  });
+  if (has_begun) limit.round_trips = 1;
+  if (config_.fenced) limit.round_trips += 1;
+  return limit;
+}
+
+std::optional<std::size_t> multi_lock_session::awaited() const noexcept {
+  std::optional<std::size_t> first_held;
+  for (std::size_t i = 0; i < members_.size(); ++i) {
+    const lock_session* const part = members_[i].its_session;
+    if (part != nullptr && !part->is_held()) return i;
+    if (part != nullptr && !first_held) first_held = i;
+  }
+  return first_held;
+}
+
+std::optional<failure> multi_lock_session::last_setback() const {
+  const std::optional<std::size_t> i = awaited();
+  return i && members_[*i].its_session->has_result() ? std::nullopt : setback_;
 }
 
 void multi_lock_session::renew(core::time_point now) noexcept {

@@ -41,6 +41,7 @@ class multi_lock_session final : public session,
   void acquire() noexcept { act(); }
 
   void cancel(core::time_point now) noexcept override;
+  void give_up(core::time_point now) noexcept override;
   void renew(core::time_point now) noexcept override;
   void release(core::time_point now) noexcept override;
   void stop_signalled(core::time_point now) noexcept override;
@@ -80,6 +81,13 @@ class multi_lock_session final : public session,
   void fail(failure why) noexcept;
   [[nodiscard]] core::lock_config config_to_ask(const core::multi_lock_fsm::step& s) const noexcept;
 
+  [[nodiscard]] time_limit limit_of_members() const noexcept;
+  // Returns the resource that the set waits for: the first that is requested, or else the first
+  // that is held, since all are then being renewed. Empty if no resource has a session.
+  [[nodiscard]] std::optional<std::size_t> awaited() const noexcept;
+  // Returns the last refusal or failed renewal, unless the awaited resource has a newer one.
+  [[nodiscard]] std::optional<failure> last_setback() const;
+
   [[nodiscard]] failure named(std::size_t i, const failure& why) const;
   [[nodiscard]] core::time_point valid_until() const noexcept;
   [[nodiscard]] std::size_t nodes_held() const noexcept;
@@ -94,7 +102,8 @@ class multi_lock_session final : public session,
   core::multi_lock_fsm plan_;
   std::vector<member> members_;
   failure why_ = errc::too_slow;  // The error to report if the set fails: the last refusal, if any.
-  std::size_t released_ = 0;      // The number of resources whose release has ended.
+  std::optional<failure> setback_;      // The last refusal or failed renewal before the grant.
+  std::size_t released_ = 0;            // The number of resources whose release has ended.
   std::optional<failure> unconfirmed_;  // The first release that no quorum confirmed.
   bool has_reported_ = false;  // True once the observer knows whether the set was acquired.
   bool is_expiring_ = false;

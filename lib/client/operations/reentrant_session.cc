@@ -205,6 +205,19 @@ void shared_acquire::on_gave_up(failure why) noexcept {
     failure its = list_->front()->session_->why_waiting();
     if (its.code() == why.code()) why = std::move(its);
   }
+  fail(why);
+}
+
+// The limit is this acquire's own, so its followers go on. A follower has waited for whatever its
+// leader waits for.
+void shared_acquire::on_out_of_time(failure why) noexcept {
+  const bool has_followed = list_ == &lock_.waiting_like(config_) && role_ < role::trying;
+  if (has_followed && list_->front()->role_ >= role::trying)
+    why = list_->front()->session_->why_out_of_time(limit());
+  fail(why);
+}
+
+void shared_acquire::fail(const failure& why) noexcept {
   move_to(lock_.abandoned_);
   for (const auto& member : members_) member->observer_->on_gave_up(why);
 }
@@ -264,6 +277,10 @@ void reentrant_session::acquire(core::time_point now) noexcept {
 
 void reentrant_session::cancel(core::time_point now) noexcept {
   if (acquire_->session_ != nullptr) acquire_->session_->cancel(now);
+}
+
+void reentrant_session::give_up(core::time_point now) noexcept {
+  if (acquire_->session_ != nullptr) acquire_->session_->give_up(now);
 }
 
 void reentrant_session::renew(core::time_point now) noexcept { acquire_->session_->renew(now); }

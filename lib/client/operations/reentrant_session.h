@@ -43,6 +43,7 @@ class reentrant_session final : public session {
   void acquire(core::time_point now) noexcept;
 
   void cancel(core::time_point now) noexcept override;
+  void give_up(core::time_point now) noexcept override;
   void renew(core::time_point now) noexcept override;
   void release(core::time_point now) noexcept override;
   void stop_signalled(core::time_point now) noexcept override;
@@ -108,6 +109,9 @@ class shared_acquire final : public lock_observer,
   void start_followers(core::time_point now);
 
   std::string_view label() const noexcept override { return label_.view(); }
+  time_limit limit() const noexcept override {
+    return members_.empty() ? time_limit{} : members_.front()->observer_->limit();
+  }
   void on_waiting() noexcept override;
 
   // Fails the followers that have no time or attempts left for a try of their own, with the
@@ -132,6 +136,8 @@ class shared_acquire final : public lock_observer,
   void join_grant(shared_acquire& other);
 
   void on_gave_up(failure why) noexcept override;
+  void on_out_of_time(failure why) noexcept override;
+  void fail(const failure& why) noexcept;
 
   bool is_held() const noexcept override {
     return std::ranges::any_of(members_,

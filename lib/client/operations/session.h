@@ -8,6 +8,7 @@
 #include <functional>
 #include <string_view>
 
+#include "client/operations/time_limit.h"
 #include "core/safety/lease_config.h"
 #include "core/safety/messages.h"
 #include "redlock/failure.h"
@@ -48,9 +49,14 @@ class lock_observer {
   // lock_session asks for it with each command, so its observer must always return the same text.
   [[nodiscard]] virtual std::string_view label() const noexcept { return {}; }
 
-  // Exactly one of these two ends an acquire or adoption.
+  // The limit of the acquire. The observer's own timer calls session::give_up() at its end.
+  [[nodiscard]] virtual time_limit limit() const noexcept { return {}; }
+
+  // Exactly one of these three ends an acquire or adoption.
   virtual void on_acquired(const grant& g) noexcept = 0;
   virtual void on_gave_up(failure why) noexcept = 0;
+  // The limit has come, or leaves no time for an attempt.
+  virtual void on_out_of_time(failure why) noexcept { on_gave_up(std::move(why)); }
   // The acquire has to wait for the lock or for the nodes. This may be called many times.
   virtual void on_waiting() noexcept {}
   // The nodes deny the client's login or commands, but the acquire keeps waiting. This is called
@@ -107,6 +113,8 @@ class session {
  public:
   // Ends the wait. Does nothing once the lock has been granted.
   virtual void cancel(core::time_point now) noexcept = 0;
+  // Like cancel(), but reports the cause of the wait to on_out_of_time().
+  virtual void give_up(core::time_point now) noexcept = 0;
   // REQUIRES: is_held().
   virtual void renew(core::time_point now) noexcept = 0;
   // Also deletes the keys that a lost lease has kept. REQUIRES: is_held() or is_lost(), and the

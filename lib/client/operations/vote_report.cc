@@ -4,6 +4,7 @@
 
 #include "client/operations/session.h"
 #include "protocol/stored_format.h"
+#include "redlock/detail/option_name.h"
 #include "util/text.h"
 
 namespace redlock::client {
@@ -28,12 +29,8 @@ bool lacks_refusal(const core::lock_operation& op) {
   return op.scheduler().log().presumes_holder() && !was_refused;
 }
 
-// Returns a ballot with a fault for each node that could not vote on an attempt now. This explains
-// the failure of an operation that gave up before it made an attempt: in a queue (A3, W15), or
-// while the nodes were still connecting (G4).
-core::ballot faults_without_attempt(const core::lock_config& config, const lane_nodes& lane,
-                                    core::time_point now) {
-  core::ballot b(config.nodes, config.quorum);
+// Adds a fault for each node without a vote that could not vote on an attempt now, or is `late`.
+core::ballot with_faults(core::ballot b, const lane_nodes& lane, core::node_set late) {
   for (const core::node_id n : b.pending()) {
     if (lane.view().connecting.contains(n)) {
       b.cast(n, core::vote::fault, answer::unsent);
@@ -41,11 +38,32 @@ core::ballot faults_without_attempt(const core::lock_config& config, const lane_
       b.cast(n, core::vote::fault, lane.table().down_reason(n));
     } else if (lane.view().guarded.contains(n)) {
       b.cast(n, core::vote::fault, answer::guarded);
-    } else if (lane[n].commands().silent_since() <= now - config.node_timeout) {
+    } else if (late.contains(n)) {
       b.cast(n, core::vote::fault, answer::timed_out);
     }
   }
   return b;
+}
+
+// Explains the failure of an operation that gave up before it made an attempt: in a queue (A3,
+// W15), or while the nodes were still connecting (G4).
+core::ballot faults_without_attempt(const core::lock_config& config, const lane_nodes& lane,
+                                    core::time_point now) {
+  const core::node_set silent = lane.view().up - lane.answering(now - config.node_timeout);
+  return with_faults({config.nodes, config.quorum}, lane, silent);
+}
+
+redlock::votes counts_of(const core::ballot& b) noexcept {
+  return {.nodes = static_cast<std::uint8_t>(b.nodes()),
+          .quorum = static_cast<std::uint8_t>(b.quorum()),
+          .yes = static_cast<std::uint8_t>(b.yes().size()),
+          .refused = static_cast<std::uint8_t>(b.no().size()),
+          .faults = static_cast<std::uint8_t>(b.faults().size())};
+}
+
+std::string name_of(const time_limit& limit) {
+  return detail::bare_option("give_up_after").text() + " (" + util::in_ms(limit.end - limit.start) +
+         ")";
 }
 
 // Sets the text and the cause of a guarded node's answer. A node can have two reasons for its
@@ -91,6 +109,24 @@ std::string timeout_text(const detail::answer_cause& cause) {
          (is_slow ? ", and earlier replies took " + util::in_ms(cause.round_trip) : "");
 }
 
+failure behind_own_manager() {
+  return {errc::held_by_other,
+          "others of this lock_manager wait for it or have it, and come first"};
+}
+
+failure too_slow_for(const time_limit& limit) {
+  return {errc::too_slow,
+          "it waited behind other acquires of this lock_manager for most of " + name_of(limit)};
+}
+
+// A fenced attempt that has won still waits for the nodes to raise their counters (F2).
+core::ballot votes_so_far(const core::lock_operation& op, const lane_nodes& lane,
+                          core::node_set late) {
+  const core::ballot& cast = op.lock().round().votes();
+  const bool counts = op.has_open_attempt() && cast.result() == core::verdict::pending;
+  return with_faults(counts ? cast : core::ballot(cast.nodes(), cast.quorum()), lane, late);
+}
+
 void vote_report::remember(const core::command& c, const protocol::node_reply& r) {
   if (r.answer == answer::yes || c.what == core::verb::join || c.what == core::verb::leave) return;
   // The reply to a rollback must not overwrite the reason why the attempt failed.
@@ -122,24 +158,12 @@ bool vote_report::names_any(const lost_leases& lost, const core::ballot& b) cons
   return false;
 }
 
-failure vote_report::explain(errc code, const core::lock_operation& op, const lane_nodes& lane,
-                             const lost_leases& lost, core::time_point now) const {
-  if (code == errc::held_by_other && lacks_refusal(op)) {
-    return {code, "others of this lock_manager wait for it or have it, and come first"};
-  }
+std::vector<node_answer> vote_report::answers(errc code, const core::ballot& b,
+                                              const core::lock_operation& op,
+                                              const lane_nodes& lane, core::time_point now,
+                                              std::string& detail) const {
   const bool was_held = op.valid_until() != core::time_point{};
-  const bool is_outage = code == errc::no_quorum && !was_held;
-  const bool was_stalled =
-      is_outage && op.scheduler().log().basis() != core::attempt_log::evidence::votes;
-  const bool has_no_votes = was_stalled || (is_outage && op.attempt() == 0);
-  const core::ballot b = has_no_votes ? faults_without_attempt(op.config(), lane, now) : op.votes();
-  const redlock::votes votes{.nodes = static_cast<std::uint8_t>(b.nodes()),
-                             .quorum = static_cast<std::uint8_t>(b.quorum()),
-                             .yes = static_cast<std::uint8_t>(b.yes().size()),
-                             .refused = static_cast<std::uint8_t>(b.no().size()),
-                             .faults = static_cast<std::uint8_t>(b.faults().size())};
   const bool adopts = op.lock().purpose() == core::lock_purpose::adopt;
-  std::string detail;
   std::vector<node_answer> nodes;
   for (const core::node_id n : b.yes() | b.no() | b.faults()) {
     const answer a = b.said(n);
@@ -184,6 +208,36 @@ failure vote_report::explain(errc code, const core::lock_operation& op, const la
       }
     }
   }
+  return nodes;
+}
+
+failure vote_report::explain_limit(errc code, const core::ballot& b, const time_limit& limit,
+                                   const core::lock_operation& op, const lane_nodes& lane,
+                                   core::time_point now) const {
+  std::string detail;
+  std::vector<node_answer> nodes = answers(code, b, op, lane, now, detail);
+  // These nodes had less time than a node timeout.
+  for (node_answer& one : nodes) {
+    if (!one.cause.limit) continue;
+    one.text = "no reply before " + name_of(limit) + " had passed";
+    if (one.cause.round_trip >= limit.end - limit.start)
+      one.text += ", and earlier replies took " + util::in_ms(one.cause.round_trip);
+    one.cause = {.trouble = node_trouble::silent};
+  }
+  return {code, counts_of(b), std::move(nodes), std::move(detail)};
+}
+
+failure vote_report::explain(errc code, const core::lock_operation& op, const lane_nodes& lane,
+                             const lost_leases& lost, core::time_point now) const {
+  if (code == errc::held_by_other && lacks_refusal(op)) return behind_own_manager();
+  const bool was_held = op.valid_until() != core::time_point{};
+  const bool is_outage = code == errc::no_quorum && !was_held;
+  const bool was_stalled =
+      is_outage && op.scheduler().log().basis() != core::attempt_log::evidence::votes;
+  const bool has_no_votes = was_stalled || (is_outage && op.attempt() == 0);
+  const core::ballot b = has_no_votes ? faults_without_attempt(op.config(), lane, now) : op.votes();
+  std::string detail;
+  std::vector<node_answer> nodes = answers(code, b, op, lane, now, detail);
   if (code == errc::no_quorum && detail.empty()) detail = troubles_of_rest(b, lane, nodes);
   for (const core::node_id n : b.no()) {
     if (code == errc::held_by_other &&
@@ -198,7 +252,7 @@ failure vote_report::explain(errc code, const core::lock_operation& op, const la
   }
   if (code == errc::too_slow && !was_held) detail = why_too_slow(op, now);
   if (code == errc::lost && was_held && now >= op.valid_until()) detail = ran_out;
-  return {code, votes, std::move(nodes), std::move(detail)};
+  return {code, counts_of(b), std::move(nodes), std::move(detail)};
 }
 
 }  // namespace redlock::client

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "client/operations/time_limit.h"
 #include "client/topology/lane_nodes.h"
 #include "core/lock_operation.h"
 
@@ -20,6 +21,20 @@ using lost_leases = std::set<core::operation_id>;
 // Returns the text for a node that has timed out. REQUIRES: `cause` has a limit.
 [[nodiscard]] std::string timeout_text(const detail::answer_cause& cause);
 
+// The failure of an acquire that has waited behind others of its manager, and asked no node.
+[[nodiscard]] failure behind_own_manager();
+// The failure of an acquire that has run out of time although the nodes answer.
+[[nodiscard]] failure too_slow_for(const time_limit& limit);
+
+// Returns the votes on the open attempt, if there is one. Of the other nodes, those that cannot
+// vote now have a fault, and so have the `late` ones.
+[[nodiscard]] core::ballot votes_so_far(const core::lock_operation& op, const lane_nodes& lane,
+                                        core::node_set late);
+// True if the faults alone rule out a quorum.
+[[nodiscard]] inline bool lacks_quorum(const core::ballot& b) noexcept {
+  return b.faults().size() + b.quorum() > b.nodes();
+}
+
 class vote_report {
  public:
   void note(const core::command& c, const protocol::node_reply& r) {
@@ -29,6 +44,10 @@ class vote_report {
   // Returns a failure with this code, and with each node's answer in the round that decided it.
   [[nodiscard]] failure explain(errc code, const core::lock_operation& op, const lane_nodes& lane,
                                 const lost_leases& lost, core::time_point now) const;
+  // Returns a failure with this code and these votes, for an acquire that `limit` has ended.
+  [[nodiscard]] failure explain_limit(errc code, const core::ballot& b, const time_limit& limit,
+                                      const core::lock_operation& op, const lane_nodes& lane,
+                                      core::time_point now) const;
 
  private:
   // The parts of a reply that a failure can show.
@@ -39,6 +58,11 @@ class vote_report {
     redlock::answer answer = answer::yes;
     std::string permit_holder;
   };
+  // Returns each node's answer. It sets `detail` if an answer needs an explanation.
+  [[nodiscard]] std::vector<node_answer> answers(errc code, const core::ballot& b,
+                                                 const core::lock_operation& op,
+                                                 const lane_nodes& lane, core::time_point now,
+                                                 std::string& detail) const;
   void remember(const core::command& c, const protocol::node_reply& r);
   // Returns the node's last reply with this answer, or null.
   [[nodiscard]] const remark* find(core::node_id n, answer a) const;

@@ -413,6 +413,7 @@ void command_pipeline::resend_rejected(core::time_point now) noexcept {
 inline void command_pipeline::measure(core::nanoseconds took) noexcept {
   core::nanoseconds& smoothed = load_.latency;
   smoothed = smoothed == core::nanoseconds{0} ? took : (smoothed * 7 + took) / 8;
+  last_round_trip_ = took;
   load_.reply_time.add(took);
 }
 

@@ -41,7 +41,12 @@ void convert(const char* name, nb::handle v, T& to) {
   to = count;
 }
 
-inline void convert(const char* name, nb::handle v, nanoseconds& to) {
+// The time that a request has left. A negative one counts as 0.
+struct time_left {
+  nanoseconds& to;
+};
+
+inline void convert(const char* name, nb::handle v, nanoseconds& to, bool may_be_over = false) {
   nb::object number = borrow(v);
   if (!PyLong_CheckExact(v.ptr()) && !PyFloat_CheckExact(v.ptr())) {
     if (has_attribute(v, "total_seconds")) {
@@ -52,13 +57,18 @@ inline void convert(const char* name, nb::handle v, nanoseconds& to) {
       wrong_type(name, "a number of seconds or a timedelta", v);
     }
   }
-  const double seconds = call_python([&] { return PyFloat_AsDouble(number.ptr()); });
+  double seconds = call_python([&] { return PyFloat_AsDouble(number.ptr()); });
+  if (may_be_over && seconds < 0 && PyErr_Occurred() == nullptr) seconds = 0;
   if (!(seconds >= 0 && seconds <= 365 * 86'400)) {
     PyErr_Clear();  // a failed conversion gives -1
     wrong_value(name, "between 0 and 31536000 seconds (365 days)", number);
   }
   // A tiny time must not become 0, which has a meaning of its own.
   to = nanoseconds{std::max<std::int64_t>(std::llround(seconds * 1e9), seconds > 0 ? 1 : 0)};
+}
+
+inline void convert(const char* name, nb::handle v, time_left left) {
+  convert(name, v, left.to, /*may_be_over=*/true);
 }
 
 inline void convert(const char* name, nb::handle v, std::string& to) {
@@ -81,7 +91,7 @@ T converted(const char* name, nb::handle v) {
 // Reads keyword arguments, given as pairs of a name and its destination. None keeps the default.
 struct keywords {
   // Returns false if the first one is None.
-  bool operator()(const std::string& name, auto& to, auto&&... more) const {
+  bool operator()(const std::string& name, auto&& to, auto&&... more) const {
     const nb::object v = given[name.c_str()];
     if (!v.is_none()) convert(name.c_str(), v, to);
     if constexpr (sizeof...(more) != 0) (*this)(more...);
@@ -126,7 +136,13 @@ struct request {
   request(const nb::list& names, const nb::dict& given) {
     const keywords read{given};
     for (nb::handle name : names) resources.push_back(converted<std::string>("resource", name));
-    read("ttl", lock.ttl, "wait", lock.wait, "max_attempts", lock.max_attempts);
+    read("ttl", lock.ttl, "give_up_after", time_left{lock.give_up_after});
+    if (lock.give_up_after.count() == 0) {
+      read("wait", time_left{lock.wait});
+    } else {
+      read("wait", lock.wait);
+    }
+    read("max_attempts", lock.max_attempts);
     read("retry_delay", lock.retry_delay, "retry_max", lock.retry_max, "max_hold", lock.max_hold);
     read("min_validity", lock.min_validity, "stop_margin", lock.stop_margin);
     read("fenced", lock.fenced, "shared", is_shared, "permits", lock.permits);

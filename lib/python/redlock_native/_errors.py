@@ -17,7 +17,7 @@ class NoQuorum(LockError):
 
 
 class TooSlow(LockError):
-    """A quorum agreed too late for the result to be used."""
+    """A quorum agreed too late to be of use, or `give_up_after` left no time for an attempt."""
 
 
 class LockLost(LockError):

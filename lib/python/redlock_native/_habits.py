@@ -20,6 +20,7 @@ _ADVICE = {
         "blocking": "call its acquire(blocking=False)",
         "blocking_timeout": "call its acquire(timeout=...)",
         "wait": "call its acquire(timeout=...), or use locks.lock(name, wait=...)",
+        "give_up_after": "use locks.lock(name, give_up_after=...)",
     },
 }
 

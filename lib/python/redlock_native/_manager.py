@@ -115,13 +115,16 @@ class LockManager:
         owner: Text | None = None, label: str | None = None,
         renew_every: Seconds | None = None, max_hold: Seconds | None = None,
         stop_margin: Seconds | None = None, min_validity: Seconds | None = None,
-        max_attempts: int | None = None,
+        max_attempts: int | None = None, give_up_after: Seconds | None = None,
         retry_delay: Seconds | None = None, retry_max: Seconds | None = None,
     ) -> Lock:
         """Returns the Lock on a resource, or on all of up to 64. It acquires nothing yet.
 
         ttl: the time after which the nodes drop the lock of a dead holder; at most `max_ttl`.
         wait: the longest wait. None has no limit, and 0 tries once.
+        give_up_after: the longest time that each acquire may take, with its connections, queues
+            and attempts. It then raises HeldByOther, NoQuorum or TooSlow. None has no limit.
+            With 0 or less, it raises TooSlow at once.
         fenced: gives the lease a `fence`, which grows with each exclusive grant.
         shared, permits: a read lock, or a semaphore of 1 to 64.
         owner: a re-entrant lock. It admits every thread, task and process with that name at once.
@@ -150,7 +153,7 @@ class LockManager:
 
         The options are those of lock(), but each acquire() says how long it waits.
         """
-        options = locals() | {"wait": None, "max_attempts": None, "shared": False}
+        options = locals() | dict.fromkeys(["wait", "give_up_after", "max_attempts", "shared"])
         return Mutex(self._native, _native.Request([name], options))
 
     def election(

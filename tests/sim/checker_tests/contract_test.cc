@@ -95,6 +95,14 @@ TEST_F(an_exemption, does_not_extend_it_for_a_node_that_has_been_silent_for_a_ti
   EXPECT_EQ(verdict(), "renew outlives its deadline");
 }
 
+TEST_F(an_exemption, does_not_exist_for_give_up_after) {  // A9
+  static_cast<void>(contract_.begin({.options = {.give_up_after = nanoseconds{timeout / 10}}}));
+
+  pass(timeout / 2);
+
+  EXPECT_EQ(verdict(), "acquire outlives its give_up_after");
+}
+
 TEST_F(an_exemption, covers_the_node_that_refused_a_reentry) {  // E6
   fail_after_a_refused_reentry_on(1);
 

@@ -27,9 +27,12 @@ std::string outcome_of(const result<T>& r) {
 
 class default_world {
  public:
-  // `latency` is the one-way delay between a client and any server.
-  explicit default_world(deployment_kind kind, std::uint64_t seed = 1, ns latency = ms)
-      : run{profile_of(kind), seed, chance(seed), seen_, history(nullptr)}, latency_(latency) {
+  // `latency` is the one-way delay between a client and any server. A server takes
+  // `script_time` for each call of a script.
+  explicit default_world(deployment_kind kind, std::uint64_t seed = 1, ns latency = ms,
+                         ns script_time = 0)
+      : run{profile_of(kind, script_time), seed, chance(seed), seen_, history(nullptr)},
+        latency_(latency) {
     nodes.add_servers([this](const server&, const script_run&) { ++script_calls; });
   }
   default_world(const default_world&) = delete;
@@ -91,11 +94,12 @@ class default_world {
   }
 
  private:
-  static fault_profile profile_of(deployment_kind kind) {
+  static fault_profile profile_of(deployment_kind kind, ns script_time) {
     fault_profile p{.nodes = 3};
     p.deployments = static_cast<knob_value>(kind);
     p.shards = p.sentinels = 3;
     p.delay_us = 500;
+    p.script_us = script_time / us;
     return p.fitted_to_topology();
   }
 
