@@ -15,6 +15,9 @@ redlock_test(platform_test
     socket_test.cc system_calls_test.cc thread_test.cc tls_session_test.cc
   LINK redlock::redlock PkgConfig::libuv LABEL unit)
 redlock_compile_in_large_units(platform_test)
+if(guest_tests)
+  target_link_options(platform_test PRIVATE LINKER:--wrap=epoll_ctl LINKER:--wrap=epoll_wait)
+endif()
 
 # The sanitizers themselves need the system calls that this test takes away.
 if(NOT REDLOCK_SANITIZE)

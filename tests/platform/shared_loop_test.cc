@@ -3,12 +3,52 @@
 #include "platform/uv/shared_loop.h"
 
 #include <gtest/gtest.h>
+#include <poll.h>
+#include <sys/epoll.h>
 #include <uv.h>
 
 #include <atomic>
+#include <functional>
 #include <optional>
 #include <thread>
+#include <utility>
 #include <vector>
+
+#include "support/eventually.h"
+
+namespace {
+
+// Each runs once, and stands for a preemption of this thread at that point.
+thread_local std::function<void()> before_watch_ends;
+thread_local std::function<void()> after_watch_begins;
+
+// The epoll instance in which the loop's own thread is waiting, or -1.
+std::atomic<int> awaited_epoll = -1;
+
+}  // namespace
+
+// The linker's --wrap sends the library's calls of these functions here.
+// NOLINTBEGIN(*-reserved-*identifier, readability-identifier-naming)
+extern "C" {
+int __real_epoll_ctl(int epoll, int how, int fd, epoll_event* event);
+int __real_epoll_wait(int epoll, epoll_event* events, int count, int timeout_ms);
+
+int __wrap_epoll_ctl(int epoll, int how, int fd, epoll_event* event) {
+  if (how != EPOLL_CTL_MOD) return __real_epoll_ctl(epoll, how, fd, event);
+  if (event->events == 0 && before_watch_ends) std::exchange(before_watch_ends, {})();
+  const int result = __real_epoll_ctl(epoll, how, fd, event);
+  if (event->events != 0 && after_watch_begins) std::exchange(after_watch_begins, {})();
+  return result;
+}
+
+int __wrap_epoll_wait(int epoll, epoll_event* events, int count, int timeout_ms) {
+  awaited_epoll = epoll;
+  const int result = __real_epoll_wait(epoll, events, count, timeout_ms);
+  awaited_epoll = -1;
+  return result;
+}
+}
+// NOLINTEND(*-reserved-*identifier, readability-identifier-naming)
 
 namespace redlock::platform::uv {
 namespace {
@@ -147,6 +187,43 @@ TEST(ASharedLoop, LosesNoEventBetweenItsThreads) {
   }
   for (std::thread& guest : guests) guest.join();
   loop.end();
+}
+
+// True if the loop's own thread is in epoll_wait(), and nothing there is ready to wake it.
+bool is_own_thread_asleep() {
+  pollfd ready{.fd = awaited_epoll, .events = POLLIN, .revents = 0};
+  return ready.fd >= 0 && ::poll(&ready, 1, 0) == 0;
+}
+
+// On a busy core, a spinning thread would keep that very guest from running.
+TEST(ASharedLoop, LetsItsThreadSleepBehindAGuestThatIsPausedWhileEntering) {
+  woken_loop loop;
+  bool has_slept = false;
+  before_watch_ends = [&] {
+    loop.wake();
+    has_slept = live::eventually(is_own_thread_asleep);
+  };
+  loop.enter();
+  EXPECT_TRUE(has_slept);
+  loop.shared().leave();
+  loop.end();
+}
+
+// A watch fires once. If the guest still had the loop then, nobody would handle the event.
+TEST(ASharedLoop, HandlesAnEventBehindAGuestThatIsPausedWhileLeaving) {
+  woken_loop loop;
+  loop.enter();
+  bool is_handled = false;
+  after_watch_begins = [&] {
+    const int before = loop.iterations();
+    loop.wake();
+    is_handled = live::eventually([&] { return loop.iterations() > before; });
+  };
+  loop.shared().leave();
+  EXPECT_TRUE(is_handled);
+  loop.enter();  // After a lost event, only a guest can end the loop.
+  loop.end();
+  loop.shared().leave();
 }
 
 // A later thread may get the ID of one that has ended.
