@@ -11,7 +11,8 @@ redlock_test(diagnosis_test
     headroom_test.cc running_clients_test.cc vote_map_test.cc
     ${tool}/diagnostics/deployment_diagnosis.cc ${tool}/diagnostics/diagnosis.cc
     ${tool}/diagnostics/clock_offset.cc ${tool}/diagnostics/headroom.cc
-    ${tool}/diagnostics/list_change.cc ${tool}/diagnostics/remedies.cc
+    ${tool}/diagnostics/list_change.cc ${tool}/diagnostics/list_change_diagnosis.cc
+    ${tool}/diagnostics/remedies.cc
     ${tool}/diagnostics/running_clients.cc ${tool}/diagnostics/vote_map.cc ${tool}/output/text.cc
   LINK redlock::redlock fmt::fmt LABEL ${unit_unless_sanitized})
 target_include_directories(diagnosis_test PRIVATE ${PROJECT_SOURCE_DIR}/tools/redlock)

@@ -6,7 +6,7 @@
 
 #include <bit>
 
-#include "diagnostics/diagnosis.h"
+#include "diagnostics/list_change_diagnosis.h"
 
 namespace redlock::tool {
 namespace {

@@ -13,6 +13,7 @@
 #include "diagnostics/deployment_diagnosis.h"
 #include "diagnostics/diagnosis.h"
 #include "diagnostics/headroom.h"
+#include "diagnostics/list_change_diagnosis.h"
 #include "diagnostics/long_locks.h"
 #include "diagnostics/node_reports.h"
 #include "diagnostics/replicas.h"

@@ -26,8 +26,6 @@ constexpr const char* clock_fix =
     "run chrony with maxslewrate 3000 on all servers and clients; never step the clock of a "
     "running server, but follow docs/procedures.md#correct-a-servers-clock";
 
-constexpr const char* restart_guard_fix =
-    "remove it from the URI, unless a second holder would only waste work; see docs/your-redis.md";
 constexpr const char* hidden_info_fix =
     "if you cannot change that, running clients still get locks, and short-lived ones need "
     "ttl_limit=10s and a wait of 15 s (--wait-for-quorum); see docs/your-redis.md";
@@ -83,31 +81,12 @@ bool is_system_error(std::string_view error) {
   return error.empty() || error.front() < 'A' || error.front() > 'Z';
 }
 
-std::int64_t whole_seconds(nanoseconds t) {
-  return std::chrono::ceil<std::chrono::seconds>(t).count();
-}
-
 std::int64_t whole_milliseconds(nanoseconds t) {
   return std::chrono::ceil<std::chrono::milliseconds>(t).count();
 }
 
 std::string guard_text(nanoseconds ttl) {
   return ttl == std::chrono::minutes{1} ? "a minute" : fmt::format("{} s", whole_seconds(ttl));
-}
-
-// A lower max_ttl shortens a client's guards at once, down to a minute. Locks that last longer must
-// therefore have ended first.
-std::string fix_for_lower_limit(std::int64_t limit_s, std::int64_t old_ttl_s) {
-  constexpr std::int64_t minute_s = 60;
-  const std::string start =
-      old_ttl_s <= minute_s
-          ? "first"
-          : fmt::format("keep max_ttl, lower all TTLs to {} s or less, and wait {} s; only then",
-                        minute_s, old_ttl_s);
-  return fmt::format(
-      "{0} set max_ttl to {1} s on all clients, upgrade them to 0.7.0, and wait {2} s; then "
-      "repeat this check with --max-ttl {1}s",
-      start, limit_s, std::min(old_ttl_s, minute_s));
 }
 
 // The findings that keep a node from granting locks, if they are unsafe.
@@ -187,11 +166,7 @@ class diagnosis {
   }
 
   void check_guard(const node_report& n, const node_status& seen) {
-    if (!entry_of(n).restart_guard) {
-      add(severity::unsafe, "restart_guard", n,
-          "has restart_guard=0: a restart or failover can give a lock two holders",
-          restart_guard_fix);
-    }
+    if (!entry_of(n).restart_guard) found_.push_back(restart_guard_finding(n.node));
     const auto mismatch = std::ranges::find(seen.warnings, "ttl_limit", &node_warning::code);
     if (mismatch == seen.warnings.end()) return;
     add(severity::unsafe, "ttl_limit", n, mismatch->text,
@@ -535,39 +510,19 @@ class diagnosis {
 
 }  // namespace
 
-std::string redis_cli_for(const endpoint& e) {
-  const std::string where = e.unix_path.empty()
-                                ? fmt::format("-h {} -p {}", shell_word(e.host), e.port)
-                                : "-s " + shell_word(e.unix_path);
-  const bool has_password = e.username.empty() && !e.password.empty();
-  return fmt::format("redis-cli {}{}{}", where, e.tls ? " --tls" : "",
-                     has_password ? " --askpass" : "");
-}
-
-std::string config_fix(const std::string& client, const std::string& setting) {
-  return client + " CONFIG SET " + setting + "  # save it in the configuration file too";
-}
-
-std::string acl_fix(const std::string& client, const std::string& user, const std::string& rules,
-                    bool is_sentinel) {
-  return fmt::format("{} ACL SETUSER {}{}  # save it too: {}", client, shell_word(user), rules,
-                     is_sentinel ? "SENTINEL FLUSHCONFIG" : "ACL SAVE or CONFIG REWRITE");
-}
-
-// A server that has evicted keys is full, so the command would make its writes fail at once.
 finding eviction_finding(const std::map<std::string, std::string>& info,
                          const std::string& client) {
-  std::string fix =
-      "give the locks a server of their own, since noeviction makes a full cache or queue refuse "
-      "its writes; see docs/your-redis.md";
-  if (number_in(field(info, "evicted_keys")) <= 0) {
-    fix += ". Only if this server has nothing but locks: " +
-           config_fix(client, "maxmemory-policy noeviction");
-  }
   return {
       severity::unsafe, "eviction", "",
       "may drop locks when memory is short: maxmemory-policy is " + field(info, "maxmemory_policy"),
-      std::move(fix)};
+      eviction_fix(client, number_in(field(info, "evicted_keys")) > 0)};
+}
+
+finding restart_guard_finding(const std::string& node) {
+  return {severity::unsafe, "restart_guard", node,
+          "has restart_guard=0: a restart or failover can give a lock two holders",
+          "remove it from the URI, unless a second holder would only waste work; see "
+          "docs/your-redis.md"};
 }
 
 finding connection_finding(const std::string& error, node_trouble cause, const contact& to,
@@ -591,80 +546,6 @@ finding connection_finding(const std::string& error, node_trouble cause, const c
 std::vector<finding> diagnose(const std::vector<node_report>& all, const vote_map& map,
                               const client_view& client, const options& o) {
   return diagnosis(all, map, client, o).run();
-}
-
-// D11. Only a node that both lists have can forget the lock of the other list's client.
-std::vector<finding> diagnose_limits(const listed_nodes& from, const listed_nodes& to,
-                                     nanoseconds max_ttl) {
-  const auto options_of = [max_ttl](const listed_nodes& list) {
-    options o{.max_ttl = max_ttl};
-    for (const listed_node& n : list) o.nodes.push_back(n.where);
-    return o;
-  };
-  const options before = options_of(from);
-  const options after = options_of(to);
-  std::vector<finding> found;
-  for (const listed_node& n : to) {
-    if (!n.where.restart_guard) {
-      found.push_back({severity::unsafe, "restart_guard", n.where.name(),
-                       "has restart_guard=0: a restart or failover can give a lock two holders",
-                       restart_guard_fix});
-    }
-    const auto old =
-        std::ranges::find_if(from, [&n](const listed_node& o) { return is_same_server(n, o); });
-    if (old == from.end()) continue;
-    const std::int64_t old_ttl = whole_seconds(detail::longest_ttl(before));
-    const nanoseconds old_guard = detail::guarded_ttl(before, old->where);
-    const nanoseconds new_guard = detail::guarded_ttl(after, n.where);
-    if (new_guard < detail::longest_ttl(before)) {
-      const std::int64_t limit = std::chrono::floor<std::chrono::seconds>(new_guard).count();
-      found.push_back(
-          {severity::unsafe, "ttl_limit", n.where.name(),
-           fmt::format("gets a ttl_limit of {} s, but current clients can use TTLs up to {} s",
-                       limit, old_ttl),
-           fix_for_lower_limit(limit, old_ttl)});
-    } else if (old_guard < detail::longest_ttl(after)) {
-      found.push_back(
-          {severity::weak, "ttl_limit", n.where.name(),
-           fmt::format("keeps its ttl_limit of {} s on the clients with the current list",
-                       whole_seconds(old_guard)),
-           "keep all TTLs within that limit until all clients have the new list"});
-    }
-  }
-  return found;
-}
-
-std::vector<finding> diagnose_change(const listed_nodes& from, const listed_nodes& to,
-                                     std::size_t quorum) {
-  std::vector<finding> found;
-  std::set<std::string> unknown;
-  for (const listed_nodes* list : {&from, &to}) {
-    for (const listed_node& n : *list) {
-      if (!n.run_id.empty() || !unknown.insert(n.where.name()).second) continue;
-      found.push_back({severity::weak, "unreachable", n.where.name(),
-                       "did not tell its run_id, and is compared by its address" +
-                           (n.error.empty() ? "" : ": " + n.error),
-                       ""});
-    }
-  }
-  for (const listed_node& n : to) {
-    const auto first = std::ranges::find_if(
-        to, [&](const listed_node& other) { return is_same_server(n, other); });
-    if (&*first == &n) continue;
-    found.push_back({severity::weak, "duplicate", n.where.name(),
-                     "is the same server as " + first->where.name() + ": the two have one vote",
-                     ""});
-  }
-  if (quorums_intersect(from, to, quorum)) return found;
-  found.push_back({severity::unsafe, "change", "",
-                   "a client with the current list and one with the new list can both get one lock",
-                   "roll out these lists in order, with your credentials; after each, wait until "
-                   "the leases and tokens of the list before have ended"});
-  for (const listed_nodes& step : steps_between(from, to))
-    found.back().steps.push_back(as_uris(step));
-  if (found.back().steps.empty())
-    found.back().fix = "stop all clients before the change, and let their leases end";
-  return found;
 }
 
 }  // namespace redlock::tool

@@ -4,13 +4,13 @@
 #define REDLOCK_TOOLS_DIAGNOSIS_H
 
 #include <chrono>
+#include <cstdint>
 #include <map>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "diagnostics/client_view.h"
-#include "diagnostics/list_change.h"
 #include "diagnostics/remedies.h"
 #include "redlock/detail/certificate_dates.h"
 
@@ -75,14 +75,13 @@ struct findings_and_notes {
   std::string notes;  // printable lines, each with its line end; they change no exit code
 };
 
-// How to reach `e.host` or `e.unix_path`: "redis-cli -h 10.0.0.1 -p 6379".
-[[nodiscard]] std::string redis_cli_for(const endpoint& e);
+// Rounded up, as findings show a duration.
+[[nodiscard]] inline std::int64_t whole_seconds(std::chrono::nanoseconds t) {
+  return std::chrono::ceil<std::chrono::seconds>(t).count();
+}
 
-// Commands that change a running server. Each ends with a shell comment on how to keep the change,
-// which a restart would undo. `rules` are shell words, each after a space.
-[[nodiscard]] std::string config_fix(const std::string& client, const std::string& setting);
-[[nodiscard]] std::string acl_fix(const std::string& client, const std::string& user,
-                                  const std::string& rules, bool is_sentinel = false);
+// The finding for a node whose URI has restart_guard=0.
+[[nodiscard]] finding restart_guard_finding(const std::string& node);
 
 // The finding for a server whose INFO shows another maxmemory-policy than noeviction.
 [[nodiscard]] finding eviction_finding(const std::map<std::string, std::string>& info,
@@ -98,13 +97,6 @@ struct findings_and_notes {
 [[nodiscard]] std::vector<finding> diagnose(const std::vector<node_report>& all,
                                             const vote_map& map, const client_view& client,
                                             const options& o);
-
-// What speaks against running clients with both lists side by side. `quorum`: 0 for the majorities.
-[[nodiscard]] std::vector<finding> diagnose_change(const listed_nodes& from, const listed_nodes& to,
-                                                   std::size_t quorum);
-// The same for their TTL limits and guards, if all clients have this options::max_ttl.
-[[nodiscard]] std::vector<finding> diagnose_limits(const listed_nodes& from, const listed_nodes& to,
-                                                   std::chrono::nanoseconds max_ttl);
 
 }  // namespace redlock::tool
 

@@ -107,6 +107,37 @@ bool is_refusal(node_trouble kind) noexcept {
   return kind == login || kind == certificate || kind == protected_mode || kind == too_old;
 }
 
+std::string redis_cli_for(const endpoint& e) {
+  const std::string where = e.unix_path.empty()
+                                ? fmt::format("-h {} -p {}", shell_word(e.host), e.port)
+                                : "-s " + shell_word(e.unix_path);
+  const bool has_password = e.username.empty() && !e.password.empty();
+  return fmt::format("redis-cli {}{}{}", where, e.tls ? " --tls" : "",
+                     has_password ? " --askpass" : "");
+}
+
+std::string config_fix(const std::string& client, const std::string& setting) {
+  return client + " CONFIG SET " + setting + "  # save it in the configuration file too";
+}
+
+std::string acl_fix(const std::string& client, const std::string& user, const std::string& rules,
+                    bool is_sentinel) {
+  return fmt::format("{} ACL SETUSER {}{}  # save it too: {}", client, shell_word(user), rules,
+                     is_sentinel ? "SENTINEL FLUSHCONFIG" : "ACL SAVE or CONFIG REWRITE");
+}
+
+// A server that has evicted keys is full, so the command would make its writes fail at once.
+std::string eviction_fix(const std::string& client, bool has_evicted) {
+  std::string fix =
+      "give the locks a server of their own, since noeviction makes a full cache or queue refuse "
+      "its writes; see docs/your-redis.md";
+  if (!has_evicted) {
+    fix += ". Only if this server has nothing but locks: " +
+           config_fix(client, "maxmemory-policy noeviction");
+  }
+  return fix;
+}
+
 std::string fix_for(node_trouble kind, std::string_view error, const contact& to) {
   if (kind == node_trouble::login && to.is_sentinel) {
     return "check sentinel_username and sentinel_password in the URI, or --sentinel-password-file";

@@ -1,4 +1,5 @@
-// remedies: what to do about each error of a server, or of the connection to it. No I/O.
+// remedies: what to do about each error of a server, or of the connection to it, and the shell
+// commands that do it. No I/O.
 
 #ifndef REDLOCK_TOOLS_REMEDIES_H
 #define REDLOCK_TOOLS_REMEDIES_H
@@ -7,6 +8,7 @@
 #include <string_view>
 
 #include "redlock/detail/node_connection.h"
+#include "redlock/options.h"
 
 namespace redlock::tool {
 
@@ -25,6 +27,18 @@ inline constexpr const char* stray_cluster_node_causes =
 
 // True if a login or a certificate was refused.
 [[nodiscard]] bool is_refusal(node_trouble kind) noexcept;
+
+// How to reach `e.host` or `e.unix_path`: "redis-cli -h 10.0.0.1 -p 6379".
+[[nodiscard]] std::string redis_cli_for(const endpoint& e);
+
+// Commands that change a running server. Each ends with a shell comment on how to keep the change,
+// which a restart would undo. `rules` are shell words, each after a space.
+[[nodiscard]] std::string config_fix(const std::string& client, const std::string& setting);
+[[nodiscard]] std::string acl_fix(const std::string& client, const std::string& user,
+                                  const std::string& rules, bool is_sentinel = false);
+
+// The fix for a server that may evict keys. `has_evicted` is true if it has already done so.
+[[nodiscard]] std::string eviction_fix(const std::string& client, bool has_evicted);
 
 // Returns the steps that end a trouble, with their commands. `error` is its evidence.
 [[nodiscard]] std::string fix_for(node_trouble kind, std::string_view error, const contact& to);
