@@ -285,16 +285,26 @@ def expand_lua(file: Path) -> Iterator[Line]:
             yield from expand_lua(file.parent / words[2])
 
 
+def is_about_use(finding: Line) -> bool:
+    return finding.text.startswith(("(W2", "(W31"))
+
+
 def run_luacheck(script: list[Line]) -> set[Line]:
     command = ["luacheck", "--config=.luacheckrc", "--formatter=plain", "--codes", "-"]
     done = subprocess.run(command, input=joined(script), capture_output=True, encoding="utf-8")
-    findings = {
+    findings = [
         replace(script[min(int(number), len(script)) - 1], text=re.sub(r" on line \d+", "", text))
         for number, text in re.findall(r"^stdin:(\d+):\d+: (.*)", done.stdout, re.MULTILINE)
-    }
+    ]
     if done.returncode not in ((1, 2) if findings else (0,)):
         raise LintError(f"luacheck failed on {script[0].file}: {done.stdout}{done.stderr}")
-    return findings
+    # If a script includes a fragment twice, a variable is unused only if both copies are.
+    copies = Counter(replace(line, text="") for line in script)
+    return {
+        finding
+        for finding, times in Counter(findings).items()
+        if not is_about_use(finding) or times >= copies[replace(finding, text="")]
+    }
 
 
 def check_lua(new: set[Path]) -> bool:
@@ -313,8 +323,7 @@ def check_lua(new: set[Path]) -> bool:
         if finding.file not in new:
             return finding.text.startswith("(E")  # a syntax error hides all other findings
         # A fragment's variable or value is unused only if no script uses it.
-        is_about_use = finding.text.startswith(("(W2", "(W31"))
-        return not is_about_use or all(finding in r for r in results_with[finding.file])
+        return not is_about_use(finding) or all(finding in r for r in results_with[finding.file])
 
     return report(set(filter(counts, findings)))
 

@@ -103,6 +103,12 @@ class LintCodeTest(unittest.TestCase):
         self.write("lib/b.lua", "local given = KEYS[1]\n-- include part.lua\nleaked = 1\n")
         self.expect("lua", "lib/part.lua:2", "lib/part.lua:3", "lib/b.lua:3")
 
+    def test_a_variable_of_a_repeated_fragment_needs_a_use_in_one_copy(self) -> None:
+        self.write("lib/part.lua", "local used = 1\nlocal unused\n")
+        twice = "do\n-- include part.lua\nend\n-- include part.lua\nreturn used\n"
+        self.write("lib/a.lua", twice)
+        self.expect("lua", "lib/part.lua:2")
+
     def test_python_gets_ruff_and_unless_it_is_a_test_mypy(self) -> None:
         for name in ("tools/script", "tests/script.py"):
             self.write(name, '#!/usr/bin/env python3\nimport os\n\nnumber: int = ""\n')
