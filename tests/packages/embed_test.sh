@@ -1,7 +1,7 @@
 #!/bin/bash
 # embed_test.sh: embed.sh writes the same with only the programs of macOS, which has shasum instead
 # of sha1sum, and the awk that Debian calls original-awk. It fails if it cannot compute a digest,
-# or read a module.
+# read a module or find a name.
 set -euo pipefail
 cd "$(dirname "$0")/../../lib/protocol/scripts"
 if ! command -v shasum >/dev/null || ! command -v original-awk >/dev/null; then
@@ -29,5 +29,24 @@ echo '-- include modules/absent.lua' >"$work/broken.lua"
 if sh embed.sh "$work/broken.cc" "$work/broken.lua" 2>"$work/said" ||
   ! grep -q 'cannot read .*absent\.lua' "$work/said"; then
   echo "embed_test: a missing module is not reported"
+  exit 1
+fi
+
+cat >"$work/named.lua" <<'END'
+local LETTER = 'x'  -- a comment
+return LETTER, 'LETTER', A_LETTER_too,  -- \
+  KEYS[1]
+END
+sh embed.sh "$work/named.cc" "$work/named.lua"
+if ! grep -qxF "return 'x', 'LETTER', A_LETTER_too, KEYS[1]" "$work/named.cc" ||
+  grep -q '^local' "$work/named.cc"; then
+  echo "embed_test: a name is not replaced, or a line is not joined"
+  exit 1
+fi
+
+echo 'return MISSPELT' >"$work/broken.lua"
+if sh embed.sh "$work/broken.cc" "$work/broken.lua" 2>"$work/said" ||
+  ! grep -q 'unknown name MISSPELT' "$work/said"; then
+  echo "embed_test: an unknown name is not reported"
   exit 1
 fi

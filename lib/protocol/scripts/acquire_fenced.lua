@@ -3,6 +3,7 @@
 -- refill, the lease's fence.
 -- Returns the counter, or a refusal as in acquire.lua. Without a counter it equals acquire.lua, so
 -- a batch needs only this script.
+-- include modules/names.lua
 -- include modules/counter.lua
 local counter, bad_counter = read_counter(KEYS[2])
 if not counter then return bad_counter end

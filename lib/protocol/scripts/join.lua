@@ -1,17 +1,17 @@
 -- Joins the queue, or keeps the waiter's place in it (W5, W6).
--- KEYS: the lock, the queue. ARGV: the queue entry (modules/queue.lua); '2' to go to the front, '1'
--- to give back its reservation as well, '0' to join only if others wait, or ''; with an owner, the
--- token and the field.
+-- KEYS: the lock, the queue. ARGV: the queue entry (modules/queue.lua); how to join
+-- (modules/names.lua); with an owner, the token and the field.
 -- Returns {waiters ahead, holder or 0, ms left, bits}. Bit 1: the waiter should set a flag. Bit 2:
 -- it was still in the queue. A hash adds the free slots and some owners.
+-- include modules/names.lua
 
 -- Returns the number of waiters ahead, and whether the entry was there.
 local function enqueue(queue, entry, how)
   local ahead, was_there = 0, false
-  if how == '1' or how == '2' then
+  if how == RETURNS_TURN or how == JOIN_FRONT then
     was_there = redis.call('LREM', queue, '1', entry) > 0
     redis.call('LPUSH', queue, entry)
-  elseif how ~= '0' or redis.call('LLEN', queue) > 0 then
+  elseif how ~= JOIN_IF_WAITERS or redis.call('LLEN', queue) > 0 then
     was_there = redis.call('LPOS', queue, entry)
     ahead = was_there or redis.call('RPUSH', queue, entry) - 1
   end
@@ -23,10 +23,12 @@ local place, was_queued = enqueue(KEYS[2], ARGV[1], ARGV[2])
 local held, bits = redis.pcall('GET', KEYS[1]), was_queued and 2 or 0
 -- Is it reserved for this polling waiter? Earlier versions leave the entry's hints behind the base.
 local reserved_for = type(held) == 'string' and string.match(held, '^~(%x+)%.0@$')
-if reserved_for and string.sub(reserved_for, 1, 32) == string.sub(ARGV[1], 1, 32) then
-  return {enqueue(KEYS[2], ARGV[1], '1'), 0, 0, bits}
+if reserved_for and  -- \
+  string.sub(reserved_for, 1, BASE_DIGITS) == string.sub(ARGV[1], 1, BASE_DIGITS) then
+  return {enqueue(KEYS[2], ARGV[1], RETURNS_TURN), 0, 0, bits}
 elseif type(held) == 'string' or (not held and place == 0) then
-  return {place, held and string.sub(held, 1, 512) or 0, redis.call('PTTL', KEYS[1]), bits}
+  return {place, held and string.sub(held, 1, TOKEN_BYTES_MAX) or 0,  -- \
+    redis.call('PTTL', KEYS[1]), bits}
 end
 
 -- include modules/request.lua
@@ -51,27 +53,27 @@ end
 
 local lock, owner = open_lock(asked), owner_of(asked.field)
 -- A waiter that gets no wake-up, or could not use it, trades its reservation for the first place.
-if (ARGV[2] == '1' or parse_waiter(ARGV[1]).channel == '0') and
+if (ARGV[2] == RETURNS_TURN or parse_waiter(ARGV[1]).channel == '0') and
   withdraw_reservations(lock, base_of(ARGV[1])) then
-  place, asked.options = enqueue(KEYS[2], ARGV[1], '1'), 'i'
+  place, asked.options = enqueue(KEYS[2], ARGV[1], RETURNS_TURN), IGNORES_FLAGS
 end
 -- As in room_in(), but a lone waiter respects a flag, since that belongs to no queued waiter.
 if place == 0 and not next(lock.holders) and redis.call('LLEN', KEYS[2]) > 1 then
-  asked.options = 'i'
+  asked.options = IGNORES_FLAGS
 end
 local obstacle = find_obstacle(lock, asked)
 if not is_holding(lock, owner) then
   if place > 0 and yield_to_first(lock, asked) then
     obstacle = obstacle or {text = yield_text, deadline = lock.now + yield_ms}
   end
-elseif obstacle and ARGV[2] ~= '0' then
+elseif obstacle and ARGV[2] ~= JOIN_IF_WAITERS then
   -- The other waiters wait for this upgrader. Its flag tells a release who its owner is (E6).
-  place = enqueue(KEYS[2], ARGV[1], '1')
+  place = enqueue(KEYS[2], ARGV[1], RETURNS_TURN)
   set_flag(lock, asked)
 end
 save_lock(lock)
 if not obstacle then
-  return {place, 0, 0, bits, #asked.mode > 1 and free_slots(lock, asked.mode) or ''}
+  return {place, 0, 0, bits, #asked.mode > NON_PERMIT_LENGTH and free_slots(lock, asked.mode) or ''}
 end
 local should_flag = obstacle.is_shared and needs_flag(lock, asked)
 return name_owners({place, shortened(obstacle.text), obstacle.deadline - lock.now,

@@ -1,10 +1,11 @@
 -- Leaves the queue, and passes on the turn of a waiter that was woken or in the way (W8, W9).
--- KEYS: the lock, the queue. ARGV: the queue entry, window, handed (modules/queue.lua); 't' if the
--- waiter was granted, perhaps without this node.
+-- KEYS: the lock, the queue. ARGV: the queue entry, window, handed (modules/queue.lua);
+-- PASSES_NO_TURN or ''.
 -- Returns 1.
+-- include modules/names.lua
 local was_queued = redis.call('LREM', KEYS[2], '1', ARGV[1]) > 0
 local held = redis.pcall('GET', KEYS[1])
-local is_granted = ARGV[4] == 't'
+local is_granted = ARGV[4] == PASSES_NO_TURN
 if type(held) ~= 'table' and (is_granted or was_queued and held) then return 1 end
 
 -- include modules/clock.lua
@@ -17,7 +18,7 @@ if was_queued and not held then
   prompt_first(asked)
   return 1
 elseif type(held) ~= 'table' then
-  local reserved = held and string.match(held, '^~(%x+%.%d+@.*)$')
+  local reserved = held and string.match(held, '^~(%x+%.%d+@.*)$')  -- '~' and a token
   if held and not reserved and (held == '' or held ~= asked.handed) then return 1 end
   if asked.handed == '' then asked.handed = reserved or '' end
   hand_over_string(asked, true)

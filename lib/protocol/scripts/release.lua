@@ -1,8 +1,9 @@
 -- Releases a plain lock or a plain writer's flag, or any holder by its token (R4).
 -- KEYS: the lock; to count the waiters, the queue. ARGV: token, window, elapsed, options
--- (modules/queue.lua); with the option 's', also '' and the lease's TTL. It reserves the lock if
+-- (modules/queue.lua); with IGNORES_STALE_KEY, also '' and the lease's TTL. It reserves the lock if
 -- there is a window, and wakes waiters if there is an elapsed time.
 -- Returns the number of waiters if it deleted a holder, else {another holder or 0, that number}.
+-- include modules/names.lua
 local held = redis.pcall('GET', KEYS[1])
 local queued = KEYS[2] and tonumber(redis.pcall('LLEN', KEYS[2])) or 0
 if held == ARGV[1] and (not ARGV[2] or queued == 0 and ARGV[3] and ARGV[3] ~= '') then

@@ -1,19 +1,21 @@
 -- Releases the entry or flag of a reader, a re-entrant writer or a permit (E4).
 -- KEYS, ARGV and reply: as in release.lua, and ARGV[5] is the field.
+-- include modules/names.lua
 -- include modules/field.lua
 -- include modules/index_format.lua
 
 -- An earlier attempt of a permit may have left another slot (R4).
 local function has_one_slot(key, token)
-  if string.find(token, '^%x+%.1@') then return true end
-  local all, base = table.concat(redis.call('HGETALL', key)), string.sub(token, 1, 32)
-  return not string.find(all, base, string.find(all, base, 1, true) + 32, true)
+  if string.find(token, '^%x+%.1@') then return true end  -- the first attempt
+  local all, base = table.concat(redis.call('HGETALL', key)), string.sub(token, 1, BASE_DIGITS)
+  return not string.find(all, base, string.find(all, base, 1, true) + BASE_DIGITS, true)
 end
 
 -- Deletes the list of a reader's owner, if it names only that reader.
 local function unindex_directly(key, field)
-  local list = '#' .. string.sub(field, 33)
-  return redis.call('HGET', key, list) == index_prefix .. string.sub(field, 1, 32) .. ' ' and
+  local list = '#' .. string.sub(field, OWNER_START)
+  return redis.call('HGET', key, list) ==  -- \
+    index_prefix .. string.sub(field, 1, BASE_DIGITS) .. ' ' and
     redis.call('HDEL', key, list)
 end
 
@@ -25,8 +27,9 @@ local function delete_directly(key, token, field, values)
   local others = redis.call('HLEN', key) - (values[2] and 2 or 1)
   if others == 0 then return redis.call('DEL', key) end
   local mark = string.match(values[2] or '-', '^%-%d*(#?)$')
+  -- The summary shows readers without an index, only this semaphore's permits, or indexed readers.
   local is_simple = mark == '' or (values[2] == mode and has_one_slot(key, token)) or
-    (mark and others > 2 and (#field == 32 or unindex_directly(key, field)))
+    (mark and others > 2 and (#field == BASE_DIGITS or unindex_directly(key, field)))
   return is_simple and redis.call('HDEL', key, field)
 end
 

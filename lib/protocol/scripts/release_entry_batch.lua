@@ -2,6 +2,7 @@
 local function release_entry(KEYS, ARGV)
   -- include release_entry.lua
 end
+-- include modules/names.lua
 -- include modules/batch.lua
 -- include modules/batch_release.lua
 -- include modules/field.lua

@@ -5,6 +5,7 @@ end
 local function renew_fenced(KEYS, ARGV)
   -- include renew_fenced.lua
 end
+-- include modules/names.lua
 -- include modules/batch.lua
 
 -- Returns true if it lengthened the key's life (N1). GT came with Redis 7, like acl_check_cmd.

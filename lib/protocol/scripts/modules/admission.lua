@@ -33,14 +33,15 @@ local function flag_field(request)
 end
 
 local function blocking_flag(lock, request)
-  if request.mode == 'w' or has_option(request, 'i') then return nil end
+  if request.mode == 'w' or has_option(request, IGNORES_FLAGS) then return nil end
   local owner, own = owner_of(request.field), lock.flags[flag_field(request)]
   -- Readers and permits that both wait must not keep each other out of a free lock.
   local yields_to_writers_only = own and not next(lock.holders)
   local found
   for field, flag in pairs(lock.flags) do
     local is_other = flag ~= own and (owner == '' or flag.owner ~= owner)
-    if is_other and (#field >= 32 or not yields_to_writers_only) then
+    -- Only a writer's flag has a field as long as a base.
+    if is_other and (#field >= BASE_DIGITS or not yields_to_writers_only) then
       found = later_of(found, flag)
     end
   end
@@ -51,8 +52,8 @@ local function is_reserved_for(field, mode) return string.match(field, '^~(%w*)'
 
 -- A waiter that cannot queue is never woken, so its flag gives it a turn.
 local function blocking_reservation(lock, request)
-  if has_option(request, 't') then return nil end
-  if has_option(request, 'u') and lock.flags[flag_field(request)] then return nil end
+  if has_option(request, HAS_TURN) then return nil end
+  if has_option(request, IS_UNQUEUED) and lock.flags[flag_field(request)] then return nil end
   for field, reservation in pairs(lock.reservations) do
     if not is_reserved_for(field, request.mode) then return reservation end
   end
@@ -61,10 +62,12 @@ end
 -- Returns a 1 for each free slot and a 0 for each other, and when the next one is due.
 local function free_slots(lock, mode)
   local digits, next_end = {}, math.huge
-  for slot = 1, tonumber(string.sub(mode, 2)) do digits[slot] = '1' end
+  for slot = 1, tonumber(string.sub(mode, PERMITS_START)) do digits[slot] = '1' end
   for _, entries in ipairs({lock.holders, lock.reservations}) do
     for field, entry in pairs(entries) do
-      local slot = tonumber(#field <= 2 and field or string.match(field, '%d+$') or 0)
+      -- A permit's field is its slot, and the field of its reservation ends with that.
+      local slot = tonumber(#field <= PERMIT_FIELD_MAX and field or  -- \
+        string.match(field, '%d+$') or 0)
       if digits[slot] then digits[slot], next_end = '0', math.min(next_end, entry.deadline) end
     end
   end
@@ -73,9 +76,9 @@ end
 
 -- If the request names no slot, any free one will do.
 local function slot_obstacle(lock, request)
-  local taken = lock.holders[request.field] or not has_option(request, 't') and
+  local taken = lock.holders[request.field] or not has_option(request, HAS_TURN) and
     lock.reservations[reservation_field(request.mode, request.field)]
-  if not taken and #request.field <= 2 then return nil end
+  if not taken and #request.field <= PERMIT_FIELD_MAX then return nil end
   local free, next_end = free_slots(lock, request.mode)
   if string.find(free, '1', 1, true) then
     return taken and {text = taken.token, deadline = taken.deadline, free = free}
@@ -85,13 +88,14 @@ local function slot_obstacle(lock, request)
 end
 
 local function describe_holder(holder, mode)
-  if #holder.mode == 1 or #mode == 1 then return holder.token end
-  return 'others, as a semaphore of ' .. string.sub(holder.mode, 2) .. ' permits, not ' ..
-    string.sub(mode, 2)
+  if #holder.mode == NON_PERMIT_LENGTH or #mode == NON_PERMIT_LENGTH then return holder.token end
+  return 'others, as a semaphore of ' .. string.sub(holder.mode, PERMITS_START) ..  -- \
+    ' permits, not ' ..
+    string.sub(mode, PERMITS_START)
 end
 
 local function describe_flag(flag)
-  if #flag.field < 32 then return 'others, and another kind of lock is next' end
+  if #flag.field < BASE_DIGITS then return 'others, and another kind of lock is next' end
   return 'others, and ' .. (string.match(flag.token, '@(.*)$') or '') .. ' waits to write'
 end
 
@@ -109,7 +113,7 @@ local function find_obstacle(lock, request)
   if reservation then return {text = '~', deadline = reservation.deadline} end
   local flag = blocking_flag(lock, request)
   if flag then return {text = describe_flag(flag), deadline = flag.deadline} end
-  return #request.mode > 1 and slot_obstacle(lock, request) or nil
+  return #request.mode > NON_PERMIT_LENGTH and slot_obstacle(lock, request) or nil
 end
 
 -- True if `owner` and another holder would each wait for the other.
@@ -126,7 +130,7 @@ local function needs_flag(lock, request)
   if existing then return base_of(existing.token) == base_of(request.token) end
   if request.mode ~= 'w' or is_holding(lock, owner_of(request.field)) then return true end
   local count = 0
-  for field in pairs(lock.flags) do count = count + (#field >= 32 and 1 or 0) end
+  for field in pairs(lock.flags) do count = count + (#field >= BASE_DIGITS and 1 or 0) end
   return count < writer_flags_max
 end
 

@@ -9,7 +9,8 @@
 local function item_layout(layout, item)
   local high, low, shape = string.byte(layout, 3 * item - 2, 3 * item)
   local second_keys = shape % 2
-  return #layout / 3 + (high - 48) * 64 + low - 48, (shape - 48 - second_keys) / 2, second_keys == 1
+  return #layout / 3 + (high - BYTE_OF_ZERO) * 64 + low - BYTE_OF_ZERO,  -- \
+    (shape - BYTE_OF_ZERO - second_keys) / 2, second_keys == 1
 end
 
 -- True if all items have the same list and shape, so that one item_layout() serves for all.

@@ -6,7 +6,9 @@
 -- permits. It has a holder and a writer if there is one, and likewise one holder of the request's
 -- owner and of each flag's owner.
 
-local function owner_of(field) return #field > 32 and string.sub(field, 33) or '' end
+local function owner_of(field)  -- \
+  return #field > BASE_DIGITS and string.sub(field, OWNER_START) or ''  -- \
+end
 
 local function table_of(lock, entry)
   if entry.mode ~= 'f' then return lock.holders end
@@ -155,8 +157,10 @@ end
 -- A hash of readers needs no index to admit a reader or refuse a plain writer. It is read whole as
 -- it outgrows unindexed_max, but not each time that an older client has erased its index.
 local function is_sample_enough(lock, request)
-  if string.find(lock.summary, '^[+p]') then return false end
-  if #request.field > 32 and (request.mode == 'w' or has_option(request, 'o')) then return false end
+  if string.find(lock.summary, '^[+p]') then return false end  -- writers, waiters or permits
+  -- An owner that writes or re-enters must find its other entries.
+  if #request.field > BASE_DIGITS and  -- \
+    (request.mode == 'w' or has_option(request, REENTERS_ONLY)) then return false end
   local size = size_of(lock)
   return size <= unindexed_max or size > 2 * unindexed_max
 end
@@ -172,7 +176,7 @@ local function open_lock(request, is_release)
   local lock = {key = request.key, now = node_time(), summary = summary, index = values[2],
     is_indexed = values[2] and string.sub(summary, -1) == '#', is_complete = false,
     fence = string.match(summary, '^[+-](%d+)'), holders = {}, flags = {}, reservations = {},
-    skips_foreign = is_release and (values[1] or values[3] or has_option(request, 'a'))}
+    skips_foreign = is_release and (values[1] or values[3] or has_option(request, IS_BY_TOKEN))}
   if lock.is_indexed or is_sample_enough(lock, request) then
     load_value(lock, request.field, values[3])
     if lock.is_indexed then load_index(lock) end
@@ -216,7 +220,7 @@ local function save_lock(lock)
     return redis.call('HDEL', lock.key, '!')
   end
   local summary = (has_waiters or find_writer(lock)) and '+' or '-'
-  if holder and #holder.mode > 1 then
+  if holder and #holder.mode > NON_PERMIT_LENGTH then
     summary = has_waiters and '+' or holder.mode
   elseif holder then
     if lock.is_complete and not lock.is_indexed then build_index_if_large(lock) end

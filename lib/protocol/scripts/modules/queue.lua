@@ -61,8 +61,10 @@ end
 -- slots to offer; all are free if it is missing. Returns the waiters, each with the `field` of its
 -- reservation.
 local function wake_group(request, mode, room)
-  local count = room.slots and #room.slots or tonumber(string.sub(mode, 2)) or 1
+  -- A semaphore has room for its permits, and a writer's mode has no number.
+  local count = room.slots and #room.slots or tonumber(string.sub(mode, PERMITS_START)) or 1
   if mode == 'r' then count = readers_woken_max end
+  -- The wake-up says '1' if a flag is set, and '2' if a waiter of another mode is next.
   local contested = mode ~= 'w' and room.is_flagged and '1' or '0'
   if mode ~= 'w' and is_other_mode_next(request.queue, mode, count) then contested = '2' end
   local ending = string.format(' %s %s %d ', contested, request.elapsed, #request.handed) ..

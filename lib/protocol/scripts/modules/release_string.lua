@@ -35,10 +35,11 @@ end
 
 -- `other` is the value of the key, if it has one that the release did not delete.
 local function wake_after_string_release(request, other, waiting)
-  local is_reserved = other and string.find(other, '^~%x+%.%d+@')
-  if is_reserved and not has_option(request, 't') or other and has_option(request, 'v') then
+  local is_reserved = other and string.find(other, '^~%x+%.%d+@')  -- '~' and a token
+  if is_reserved and not has_option(request, HAS_TURN) or  -- \
+    other and has_option(request, OVERTOOK) then
     return waiting + 1  -- a woken waiter is on its way (W13)
-  elseif other and not has_option(request, 's') then
+  elseif other and not has_option(request, IGNORES_STALE_KEY) then
     return waiting
   elseif other and not is_reserved and
     is_new_key(request, tonumber(redis.pcall('PTTL', request.key)) or 0) then
@@ -53,7 +54,7 @@ end
 local function release_string(request, value, waiting)
   local is_ours = value and (is_released_by(value, request.token) or value == '~' .. request.token)
   if is_ours then redis.call('DEL', request.key) end
-  if has_option(request, 'b') then
+  if has_option(request, PROMPTS_WAITER) then
     if is_ours and waiting > 0 then pcall(prompt_first, request) end
   elseif request.elapsed ~= '' then
     waiting = wake_after_string_release(request, not is_ours and value, waiting)

@@ -6,17 +6,16 @@
 --   handed   the token of the ended lease that woke this client, or '' (T2)
 --   field    the client's field in a hash: its base and owner, or a permit's slot
 --   mode     'w' for a writer, 'r' for a reader, 'p10' for one of 10 permits
---   options  one letter for each member of core::command_options; see option_letters() in wire.cc
+--   options  letters, which names.lua explains
 
 local function has_option(request, letter)
   return string.find(request.options, letter, 1, true) ~= nil
 end
 
 -- Of a token, a field or a queue entry.
-local function base_of(text) return string.sub(text, 1, 32) end
+local function base_of(text) return string.sub(text, 1, BASE_DIGITS) end
 
--- Another program's value may be of any length.
-local function shortened(value) return string.sub(value, 1, 512) end
+local function shortened(value) return string.sub(value, 1, TOKEN_BYTES_MAX) end
 
 local function is_earlier_attempt(token, than)
   if base_of(token) ~= base_of(than) then return false end

@@ -16,7 +16,7 @@ end
 local function refuse(lock, request, obstacle)
   local owner, kind = owner_of(request.field), 0
   if obstacle.is_shared then kind = would_deadlock(lock, owner) and 2 or 1 end
-  if kind == 1 and has_option(request, 'f') and needs_flag(lock, request) then
+  if kind == 1 and has_option(request, SETS_FLAG) and needs_flag(lock, request) then
     set_flag(lock, request)
   end
   save_lock(lock)
@@ -34,7 +34,7 @@ local function refusal_by_hash(lock, request)
   if own and own.mode == request.mode and base_of(own.token) == base_of(request.token) then
     return nil
   end
-  if has_option(request, 'o') and not is_holding(lock, owner_of(request.field)) then
+  if has_option(request, REENTERS_ONLY) and not is_holding(lock, owner_of(request.field)) then
     local holder = select(2, next(lock.holders)) or {token = '~', deadline = lock.now}
     return refuse(lock, request, {text = holder.token, deadline = holder.deadline})
   end
@@ -53,6 +53,7 @@ end
 -- If the slot was reserved for another waiter by name, that waiter gets a free slot instead.
 -- Without one it keeps the reservation, since the queue no longer lists it (W13).
 local function displace_reservation(lock, request, reservation)
+  -- A reservation with a token in place of a waiter's base names nobody.
   if string.find(reservation.token, '^~%x+%.') then return delete_entry(lock, reservation) end
   local slot = string.find(free_slots(lock, request.mode), '1', 1, true)
   if not slot then return end
@@ -66,7 +67,7 @@ local function use_reservations(lock, request)
   for field, reservation in pairs(lock.reservations) do
     if not is_reserved_for(field, request.mode) then delete_entry(lock, reservation) end
   end
-  local on_slot = #request.mode > 1 and
+  local on_slot = #request.mode > NON_PERMIT_LENGTH and
     lock.reservations[reservation_field(request.mode, request.field)]
   if on_slot then displace_reservation(lock, request, on_slot) end
 end
@@ -75,7 +76,7 @@ end
 local function update_flags(lock, request, is_first_holder)
   local own = lock.flags['?' .. request.mode]
   if own then delete_entry(lock, own) end
-  if has_option(request, 'n') then
+  if has_option(request, FLAGS_FOR_NEXT) then
     put_entry(lock, '?', next_kind_flag_ttl, 'f', '?')
   elseif is_first_holder and lock.flags['?'] then
     delete_entry(lock, lock.flags['?'])

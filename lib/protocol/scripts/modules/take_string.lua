@@ -3,7 +3,8 @@
 -- Returns a refusal, or nil if the request may replace `value` (T2).
 local function refusal_by_string(request, value)
   local is_handed = value == request.handed and value ~= ''
-  local is_our_turn = has_option(request, 't') and string.find(value, '^~%x+%.%d+@')
+  -- A reservation is '~' and a token.
+  local is_our_turn = has_option(request, HAS_TURN) and string.find(value, '^~%x+%.%d+@')
   if is_handed or is_our_turn or is_earlier_attempt(value, request.token) then return nil end
   return {shortened(value), redis.call('PTTL', request.key)}
 end

@@ -4,10 +4,10 @@
 local function field_of_waiter(lock, waiter)
   for _, entries in ipairs({lock.flags, lock.holders}) do
     for field in pairs(entries) do
-      if #field > 32 and base_of(field) == waiter.base then return field end
+      if #field > BASE_DIGITS and base_of(field) == waiter.base then return field end
     end
   end
-  return base_of(waiter.base .. string.rep('0', 32))
+  return base_of(waiter.base .. string.rep('0', BASE_DIGITS))
 end
 
 -- While others hold permits, a release offers only its own slot: another that looks free here is
@@ -25,11 +25,11 @@ end
 -- For wake_waiters(). Flags hold back no waiter once the lock is free, so the kinds take turns.
 local function room_in(lock, waiter, released_slot)
   local request = {field = field_of_waiter(lock, waiter), mode = waiter.mode,
-    options = next(lock.holders) and '' or 'i'}
+    options = next(lock.holders) and '' or IGNORES_FLAGS}
   if find_obstacle(lock, request) then return nil end
   request.options = ''
   return {is_flagged = blocking_flag(lock, request),
-    slots = #waiter.mode > 1 and slots_to_offer(lock, waiter.mode, released_slot)}
+    slots = #waiter.mode > NON_PERMIT_LENGTH and slots_to_offer(lock, waiter.mode, released_slot)}
 end
 
 local function prompt_first_in(lock, request)
