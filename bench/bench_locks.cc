@@ -14,7 +14,8 @@
 // - arrivals: The library's three forms at fixed arrival rates.
 // - overload: Grants, failures and attempts with up to 100,000 in flight.
 // - new_client: Bytes, server CPU and time for one client's first lock.
-// - peers: The three forms beside each driver given with `--peer=PROGRAM`.
+// - peers: The three forms and `scope` beside each driver given with `--peer=PROGRAM`. `scope` is
+//   `blocking` with a release by the lease's destructor, so its `pair` ends before the reply.
 // - etcd: The three forms, and `fenced` locks on the caller's loop, on three durable masters,
 //   beside the driver given with `--etcd=PROGRAM` on three etcd members.
 //

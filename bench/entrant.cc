@@ -58,6 +58,10 @@ double server_writes(live::masters& nodes) {
   return info_total(list_of(nodes), "persistence", {"rdb_changes_since_last_save:"});
 }
 
+double server_sets(live::masters& nodes) {
+  return info_total(list_of(nodes), "commandstats", {"cmdstat_set:calls="});
+}
+
 double percentile(std::vector<nanoseconds> values, double rank) {
   const auto at =
       values.begin() + static_cast<std::ptrdiff_t>(rank * static_cast<double>(values.size() - 1));

@@ -31,6 +31,8 @@ using server_list = std::vector<const live::redis_server*>;
 [[nodiscard]] double server_input(live::masters& nodes);
 // The keys that they have set or deleted, together.
 [[nodiscard]] double server_writes(live::masters& nodes);
+// The SET commands that they have run, together, also in scripts. Requires: each has run one.
+[[nodiscard]] double server_sets(live::masters& nodes);
 
 // The value at `rank`, from 0 to 1, in microseconds. Requires: `values` is not empty.
 [[nodiscard]] double percentile(std::vector<nanoseconds> values, double rank);

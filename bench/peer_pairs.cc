@@ -1,5 +1,6 @@
 #include "bench/peer_pairs.h"
 
+#include <algorithm>
 #include <deque>
 #include <filesystem>
 #include <stdexcept>
@@ -39,6 +40,35 @@ class audited final : public contestant {
   std::unique_ptr<contestant> who_;
 };
 
+// For a contestant that does not wait for its releases. The masters outside a majority add writes,
+// which could make up for missing releases, so this counts the deletions alone.
+class with_audited_releases final : public contestant {
+ public:
+  with_audited_releases(live::masters& nodes, std::unique_ptr<contestant> who)
+      : nodes_(nodes), who_(std::move(who)) {}
+
+  void run(stopwatch::time_point until, std::size_t in_flight, std::vector<sample>& out) override {
+    const nanoseconds length = until - stopwatch::now();
+    const std::size_t samples_before = out.size();
+    // In this order, a SET that arrives between two readings cannot count as a deletion.
+    const double sets_before = server_sets(nodes_);
+    const double writes_before = server_writes(nodes_);
+    who_->run(stopwatch::now() + length, in_flight, out);
+    const double writes = server_writes(nodes_) - writes_before;
+    const double sets = server_sets(nodes_) - sets_before;
+    const auto deletions = static_cast<std::size_t>(std::max(writes - sets, 0.0));
+    const std::size_t seen = deletions / (nodes_.size() / 2 + 1);
+    if (const std::size_t claimed = out.size() - samples_before; claimed > seen) {
+      throw std::runtime_error("the masters saw only " + std::to_string(seen) + " of " +
+                               std::to_string(claimed) + " releases");
+    }
+  }
+
+ private:
+  live::masters& nodes_;
+  std::unique_ptr<contestant> who_;
+};
+
 }  // namespace
 
 void measure_peer_pairs(benchmark::State& state, const std::vector<std::string>& drivers,
@@ -63,6 +93,8 @@ void measure_peer_pairs(benchmark::State& state, const std::vector<std::string>&
   enter("loop", std::make_unique<loop_client>(o));
   enter("callbacks", std::make_unique<callback_client>(o));
   enter("blocking", std::make_unique<blocking_client>(o));
+  enter("scope", std::make_unique<with_audited_releases>(
+                     nodes, std::make_unique<blocking_client>(o, release_by::scope)));
   for (const std::string& driver : drivers) {
     enter(std::filesystem::path(driver).stem(), warm_peer(driver, ports, load.in_flight));
   }

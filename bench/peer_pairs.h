@@ -1,4 +1,5 @@
-// peer_pairs: the library's three forms beside other libraries, on the same masters.
+// peer_pairs: the library's three forms, and blocking calls whose leases release as they leave
+// their scope, beside other libraries on the same masters.
 
 #ifndef REDLOCK_BENCH_PEER_PAIRS_H
 #define REDLOCK_BENCH_PEER_PAIRS_H

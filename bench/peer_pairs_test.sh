@@ -22,5 +22,5 @@ measure() {  # BENCH_LOCKS MASTERS_LEFT_OUT
   LEFT_OUT=$2 "$1" --rounds=1 --peer="$work/first" --peer="$work/driver" \
     --benchmark_filter=^peers/nodes:3/in_flight:1/
 }
-measure "$1" 1 | grep -F 'driver_pairs_per_second=1 '
+measure "$1" 1 | grep -F 'driver_pairs_per_second=1 ' | grep -F 'scope_pairs_per_second='
 measure "$1" 2 | grep -F 'driver claims 1 pairs, but the masters saw at most 0'

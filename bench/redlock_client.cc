@@ -147,7 +147,9 @@ void callback_client::run(stopwatch::time_point until, std::size_t in_flight,
   });
 }
 
-blocking_client::blocking_client(options o) : locks_(std::move(o)) { await_all_up(locks_); }
+blocking_client::blocking_client(options o, release_by how) : how_(how), locks_(std::move(o)) {
+  await_all_up(locks_);
+}
 
 void blocking_client::run(stopwatch::time_point until, std::size_t in_flight,
                           std::vector<sample>& out) {
@@ -177,17 +179,23 @@ void blocking_client::run_here(stopwatch::time_point until, std::size_t which,
   std::size_t failures = 0;
   stopwatch::time_point start = stopwatch::now();
   while (start < until) {
-    result<lease> held = locks_.acquire(resource);
-    if (!held) {  // as above
-      if (++failures > failures_max) throw std::runtime_error(held.error().message());
-      continue;
+    nanoseconds acquired{0};
+    {
+      result<lease> held = locks_.acquire(resource);
+      if (!held) {  // as above
+        if (++failures > failures_max) throw std::runtime_error(held.error().message());
+        continue;
+      }
+      acquired = stopwatch::now() - start;
+      if (how_ == release_by::call) static_cast<void>(held->release());
     }
-    const nanoseconds acquired = stopwatch::now() - start;
-    static_cast<void>(held->release());
     const stopwatch::time_point now = stopwatch::now();
     if (now < until) out.push_back({acquired, now - start});
     start = now;
   }
+  if (how_ == release_by::call) return;
+  // This pair follows the destructors' releases, so none of those is left for the next round.
+  if (result<lease> last = locks_.acquire(resource)) static_cast<void>(last->release());
 }
 
 }  // namespace redlock::bench

@@ -47,16 +47,23 @@ class callback_client final : public contestant {
   lock_manager locks_;
 };
 
-// in_flight: so many threads.
+// How a blocking caller gives its lock back.
+enum class release_by {
+  call,   // lease::release(), which waits for the masters
+  scope,  // the lease's destructor, which does not, so a sample's `pair` ends with it
+};
+
+// in_flight: so many threads. run() returns only when its last release is confirmed.
 class blocking_client final : public contestant {
  public:
-  explicit blocking_client(options o);
+  explicit blocking_client(options o, release_by how = release_by::call);
   void run(stopwatch::time_point until, std::size_t in_flight, std::vector<sample>& out) override;
   [[nodiscard]] lock_manager& locks() { return locks_; }
 
  private:
   void run_here(stopwatch::time_point until, std::size_t which, std::vector<sample>& out);
 
+  const release_by how_;
   lock_manager locks_;
 };
 

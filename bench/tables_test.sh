@@ -29,14 +29,16 @@ echo "$printed" | grep -xF '| Warm | 2,000 | 250 | 1,100 / 2,200 | 1 |'
 
 printed=$(tables '
   {"name": "peers/nodes:5/in_flight:64/delay_ms:0/iterations:5", "rslock_pairs_per_second": 1000,
-   "blocking_pairs_per_second": 5000, "rslock_client_time": 40, "rslock_server_time": 50},
+   "blocking_pairs_per_second": 5000, "rslock_client_time": 40, "rslock_server_time": 50,
+   "scope_pairs_per_second": 6000, "scope_client_time": 30, "scope_server_time": 60},
   {"name": "peers/nodes:5/in_flight:1/delay_ms:1/iterations:5", "rslock_pairs_per_second": 300,
-   "blocking_pairs_per_second": 400},
+   "blocking_pairs_per_second": 400, "scope_pairs_per_second": 700},
   {"name": "held/leases:25000/iterations:1", "client_time": 10, "server_time": 30},
   {"name": "held/readers:25000/iterations:1", "client_time": 20, "server_time": 90}')
-echo "$printed" | grep -xF '| Masters | In flight | Blocking | rslock |'
-echo "$printed" | grep -xF '| 5 | 64 | 5,000 | 1,000 |'
-echo "$printed" | grep -xF '| 5, 1 ms away | 1 | 400 | 300 |'
+echo "$printed" | grep -xF '| Masters | In flight | Blocking | Leaving the scope | rslock |'
+echo "$printed" | grep -xF '| 5 | 64 | 5,000 | 6,000 | 1,000 |'
+echo "$printed" | grep -xF '| 5, 1 ms away | 1 | 400 | 700 | 300 |'
+echo "$printed" | grep -xF '| Leaving the scope | 30 | 60 |'
 echo "$printed" | grep -xF '| rslock | 40 | 50 |'
 echo "$printed" | grep -F "3.0 × the server CPU and 2.0 × the client's"
 
