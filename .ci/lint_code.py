@@ -252,7 +252,7 @@ def check_cpp(new: set[Path], analyze: bool, only: list[Path]) -> bool:
     # lint_peers checks these, since they need another library's headers.
     covered = {file for file in covered if not file.is_relative_to("bench/peers")}
     if not analyze:  # only long stages build these, and they are too slow for every run
-        for directory in ("tests/matrix", "tests/consumer/embedding"):
+        for directory in ("tests/asio", "tests/consumer/embedding"):
             covered = {file for file in covered if not file.is_relative_to(directory)}
     batches = make_batches({f for f in covered if f.suffix in SOURCES + HEADERS}, analyze)
     if only:

@@ -129,7 +129,7 @@ endfunction()
 add_subdirectory(short_guards)
 add_subdirectory(support)
 foreach(part core platform protocol client api fuzz live fault testing sim tool servers causes docs
-    consumer compat packages matrix threads proof)
+    consumer compat packages asio threads proof)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${part}/CMakeLists.txt)
     add_subdirectory(${part})
   endif()

@@ -1,10 +1,10 @@
 // redlock::async on real servers. Built twice: for standalone Asio, and for Boost.Asio.
-// tests/matrix compares it with a timer, for every kind of handler and executor.
+// tests/asio compares it with a timer, for every kind of handler and executor.
 
 #include <thread>
 #include <utility>
 
-#include "matrix/either_asio.h"
+#include "asio/either_asio.h"
 #include "support/live.h"
 
 namespace redlock::live {

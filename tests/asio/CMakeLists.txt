@@ -1,4 +1,4 @@
-# Tests that take long to compile. Only the target `matrix` builds them.
+# The Asio adapter. These tests take long to compile, so only the target `matrix` builds them.
 set_directory_properties(PROPERTIES EXCLUDE_FROM_ALL ON)
 
 foreach(name asio boost_asio)

@@ -8,7 +8,7 @@
 #include <list>
 #include <thread>
 
-#include "matrix/either_asio.h"
+#include "asio/either_asio.h"
 #include "support/live.h"
 
 #if ASIO_VERSION >= 102800 && defined(REDLOCK_TEST_BOOST)

@@ -1,7 +1,7 @@
 // Standalone Asio, or with REDLOCK_TEST_BOOST Boost.Asio under the same names, and its adapter.
 
-#ifndef REDLOCK_TESTS_MATRIX_EITHER_ASIO_H
-#define REDLOCK_TESTS_MATRIX_EITHER_ASIO_H
+#ifndef REDLOCK_TESTS_ASIO_EITHER_ASIO_H
+#define REDLOCK_TESTS_ASIO_EITHER_ASIO_H
 
 #include <utility>  // Boost 1.74 forgets it
 
@@ -24,4 +24,4 @@ namespace asio = boost::asio;
 #include "redlock/asio.h"
 #endif
 
-#endif  // REDLOCK_TESTS_MATRIX_EITHER_ASIO_H
+#endif  // REDLOCK_TESTS_ASIO_EITHER_ASIO_H
