@@ -27,7 +27,7 @@ check() {
   fi
 }
 
-for page in ./*.md docs/*.md docs/*/*.md packaging/*.md tests/*.md; do
+for page in ./*.md docs/*.md docs/*/*.md bench/*.md packaging/*.md tests/*.md; do
   for link in $(prose_of "$page" | grep -oE '\]\([^):]+\)' | sed 's/^](//; s/)$//'); do
     file=${link%%#*}
     check "$page" "$(dirname "$page")/${file:-$(basename "$page")}" "$link"
