@@ -11,15 +11,11 @@ here=$(dirname "$(realpath "$0")")
 current=$(realpath "$1")
 plain_only=$REDLOCK_RELEASES/bd41aff/bin/redlock
 all_kinds=$REDLOCK_RELEASES/20a68ef/bin/redlock
-batching=$REDLOCK_RELEASES/afa8315/bin/redlock
-with_failover=$REDLOCK_RELEASES/3927951/bin/redlock
-with_warnings=$REDLOCK_RELEASES/a456dec/bin/redlock
-with_help=$REDLOCK_RELEASES/f56e2e4/bin/redlock
-with_labels=$REDLOCK_RELEASES/e9b1094/bin/redlock
-with_python=$REDLOCK_RELEASES/82aeec5/bin/redlock
-with_mutex=$REDLOCK_RELEASES/f03e675/bin/redlock
-with_patience=$REDLOCK_RELEASES/f4a00a1/bin/redlock
-with_probe=$REDLOCK_RELEASES/5198323/bin/redlock
+all_releases=$("$here/commits")
+with_fences=$("$here/commits" 20a68ef)
+with_deployments=$("$here/commits" 0.3.0)
+
+tool_of() { echo "$REDLOCK_RELEASES/$1/bin/redlock"; }  # RELEASE
 
 # The arguments of `run` for each lock kind, separated by commas. Each includes the resource r.
 kinds_of() {  # TOOL
@@ -50,28 +46,12 @@ expect_exclusion() {  # HOLDER RIVAL
   done
 }
 
-it_excludes_bd41aff() { expect_exclusion "$current" "$plain_only"; }
-it_is_excluded_by_bd41aff() { expect_exclusion "$plain_only" "$current"; }
-it_excludes_20a68ef() { expect_exclusion "$current" "$all_kinds"; }
-it_is_excluded_by_20a68ef() { expect_exclusion "$all_kinds" "$current"; }
-it_excludes_afa8315() { expect_exclusion "$current" "$batching"; }
-it_is_excluded_by_afa8315() { expect_exclusion "$batching" "$current"; }
-it_excludes_3927951() { expect_exclusion "$current" "$with_failover"; }
-it_is_excluded_by_3927951() { expect_exclusion "$with_failover" "$current"; }
-it_excludes_a456dec() { expect_exclusion "$current" "$with_warnings"; }
-it_is_excluded_by_a456dec() { expect_exclusion "$with_warnings" "$current"; }
-it_excludes_f56e2e4() { expect_exclusion "$current" "$with_help"; }
-it_is_excluded_by_f56e2e4() { expect_exclusion "$with_help" "$current"; }
-it_excludes_e9b1094() { expect_exclusion "$current" "$with_labels"; }
-it_is_excluded_by_e9b1094() { expect_exclusion "$with_labels" "$current"; }
-it_excludes_82aeec5() { expect_exclusion "$current" "$with_python"; }
-it_is_excluded_by_82aeec5() { expect_exclusion "$with_python" "$current"; }
-it_excludes_f03e675() { expect_exclusion "$current" "$with_mutex"; }
-it_is_excluded_by_f03e675() { expect_exclusion "$with_mutex" "$current"; }
-it_excludes_f4a00a1() { expect_exclusion "$current" "$with_patience"; }
-it_is_excluded_by_f4a00a1() { expect_exclusion "$with_patience" "$current"; }
-it_excludes_5198323() { expect_exclusion "$current" "$with_probe"; }
-it_is_excluded_by_5198323() { expect_exclusion "$with_probe" "$current"; }
+excludes() { expect_exclusion "$current" "$(tool_of "$1")"; }        # RELEASE
+is_excluded_by() { expect_exclusion "$(tool_of "$1")" "$current"; }  # RELEASE
+for release in $all_releases; do
+  eval "it_excludes_$release() { excludes $release; }"
+  eval "it_is_excluded_by_$release() { is_excluded_by $release; }"
+done
 
 pass_token() {  # FROM TO
   local token
@@ -85,26 +65,23 @@ pass_token() {  # FROM TO
 }
 
 it_exchanges_tokens() {
-  local released
-  for released in "$plain_only" "$all_kinds" "$batching" "$with_failover" "$with_warnings" \
-    "$with_help" "$with_labels" "$with_python" "$with_mutex" "$with_patience" "$with_probe"; do
-    pass_token "$released" "$current"
-    pass_token "$current" "$released"
+  local release
+  for release in $all_releases; do
+    pass_token "$(tool_of "$release")" "$current"
+    pass_token "$current" "$(tool_of "$release")"
   done
 }
 
 it_continues_the_fences_of_a_release() {
-  local port kind tool
+  local port kind release tool tools=()
+  for release in $with_fences; do tools+=("$(tool_of "$release")" "$current"); done
   # A counter ahead of the clocks shows that the fences come from the counter.
   echo $((($(date +%s) + 3600) * 1000000)) >"$scratch/fences"
   for port in $(node_ports); do
     redis-cli -p "$port" SET redlock-fence:redlock:r "$(cat "$scratch/fences")" EX 600
   done
   for kind in --ttl=10s --resource=q --owner=a --shared; do
-    for tool in "$all_kinds" "$current" "$batching" "$current" "$with_failover" "$current" \
-      "$with_warnings" "$current" "$with_help" "$current" "$with_labels" "$current" \
-      "$with_python" "$current" "$with_mutex" "$current" "$with_patience" "$current" \
-      "$with_probe" "$current" "$all_kinds"; do
+    for tool in "${tools[@]}" "$all_kinds"; do
       "$tool" run --wait 30s --fence "$kind" r -- printenv REDLOCK_FENCE >>"$scratch/fences"
     done
   done
@@ -124,9 +101,9 @@ serve_one_at_a_time() {  # TOOL...
 
 # bd41aff keeps its queue as a sorted set under the key where later versions keep a list.
 it_serves_waiters_of_all_versions_one_at_a_time() {
-  serve_one_at_a_time "$plain_only" "$all_kinds" "$batching" "$with_failover" "$with_warnings" \
-    "$with_help" "$with_labels" "$with_python" "$with_mutex" "$with_patience" "$with_probe" \
-    "$current"
+  local release tools=()
+  for release in $all_releases; do tools+=("$(tool_of "$release")"); done
+  serve_one_at_a_time "${tools[@]}" "$current"
 }
 
 # Stored format 4: both versions must agree on the ownership markers, and on a cluster's lanes.
@@ -153,22 +130,10 @@ on_deployment() {  # RELEASE FLAG
   REDLOCK_RELEASE=$1 "$REDLOCK_RELEASES/$1/bin/redlock" sandbox "$2" -- \
     bash "$0" "$current" share_deployment
 }
-it_shares_a_sentinel_group_with_3927951() { on_deployment 3927951 --sentinel; }
-it_shares_a_cluster_with_3927951() { on_deployment 3927951 --cluster; }
-it_shares_a_sentinel_group_with_a456dec() { on_deployment a456dec --sentinel; }
-it_shares_a_cluster_with_a456dec() { on_deployment a456dec --cluster; }
-it_shares_a_sentinel_group_with_f56e2e4() { on_deployment f56e2e4 --sentinel; }
-it_shares_a_cluster_with_f56e2e4() { on_deployment f56e2e4 --cluster; }
-it_shares_a_sentinel_group_with_e9b1094() { on_deployment e9b1094 --sentinel; }
-it_shares_a_cluster_with_e9b1094() { on_deployment e9b1094 --cluster; }
-it_shares_a_sentinel_group_with_82aeec5() { on_deployment 82aeec5 --sentinel; }
-it_shares_a_cluster_with_82aeec5() { on_deployment 82aeec5 --cluster; }
-it_shares_a_sentinel_group_with_f03e675() { on_deployment f03e675 --sentinel; }
-it_shares_a_cluster_with_f03e675() { on_deployment f03e675 --cluster; }
-it_shares_a_sentinel_group_with_f4a00a1() { on_deployment f4a00a1 --sentinel; }
-it_shares_a_cluster_with_f4a00a1() { on_deployment f4a00a1 --cluster; }
-it_shares_a_sentinel_group_with_5198323() { on_deployment 5198323 --sentinel; }
-it_shares_a_cluster_with_5198323() { on_deployment 5198323 --cluster; }
+for release in $with_deployments; do
+  eval "it_shares_a_sentinel_group_with_$release() { on_deployment $release --sentinel; }"
+  eval "it_shares_a_cluster_with_$release() { on_deployment $release --cluster; }"
+done
 
 has_queue() { [ "$(redis-cli -p "$1" EXISTS redlock-queue:redlock:r)" = 1 ]; }
 
