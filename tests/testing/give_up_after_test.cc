@@ -149,6 +149,15 @@ TEST_F(give_up_after, ends_an_adoption_and_keeps_its_keys) {
   EXPECT_TRUE(locks.adopt("a", token).has_value());
 }
 
+TEST_F(give_up_after, gives_an_adoption_no_holder_to_blame) {
+  const std::string token = rival.acquire("a").value().detach().value();
+  options one_node = nodes.options();
+  one_node.nodes.resize(1);
+  ASSERT_TRUE(lock_manager(one_node).release("a", token));
+  nodes.delay(2, 1s);
+  EXPECT_EQ(error_of(locks.adopt("a", token, {.give_up_after = 30ms})), errc::no_quorum);
+}
+
 TEST_F(give_up_after, limits_the_acquire_of_with_but_not_its_work) {
   const lock_options o{.wait = wait_forever, .give_up_after = 30ms};
   EXPECT_TRUE(locks.with("a", o, [&](const lease&) { nodes.advance(1s); }));

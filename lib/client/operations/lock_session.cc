@@ -533,8 +533,10 @@ failure lock_session::why_waiting() const {
 // An attempt that the limit cuts short says nothing, so an earlier result stands. Without one, the
 // evidence is weighed in this order: the manager's own leases, an outage, a holder, overload.
 failure lock_session::why_out_of_time(const time_limit& limit) const {
-  const bool is_waiting = op_.lock().is_pending();
-  const bool is_held_here = is_waiting && key_state_.queues.is_full(config_->permits);
+  // Neither an adoption nor the renewal of a set's resource waits for a holder.
+  const bool acquires =
+      op_.lock().is_pending() && op_.lock().purpose() == core::lock_purpose::acquire;
+  const bool is_held_here = acquires && key_state_.queues.is_full(config_->permits);
   if (has_result() && (!is_held_here || op_.error() == errc::held_by_other)) return why_waiting();
   if (is_held_here) return behind_own_manager();
 
@@ -548,15 +550,15 @@ failure lock_session::why_out_of_time(const time_limit& limit) const {
   if (!is_overloaded) late = late | limit.slow_nodes(nodes());
   const core::ballot votes = votes_so_far(op_, nodes(), late);
   if (lacks_quorum(votes)) return explain(errc::no_quorum, votes);
-  if (!votes.no().empty() && votes.has_quorum_of_replies())
+  if (acquires && !votes.no().empty() && votes.has_quorum_of_replies())
     return explain(errc::held_by_other, votes);
-  if (is_waiting && op_.scheduler().log().presumes_holder() && key_state_.is_taken)
+  if (acquires && op_.scheduler().log().presumes_holder() && key_state_.is_taken)
     return behind_own_manager();
   if (!is_overloaded) {
-    const core::node_set owing = nodes().eligible() - nodes().answering(now);
-    const core::ballot all =
-        votes_so_far(op_, nodes(), op_.has_open_attempt() ? votes.pending() : owing);
-    if (lacks_quorum(all)) return explain(errc::no_quorum, all);
+    const core::node_set owing =
+        op_.has_open_attempt() ? votes.pending() : nodes().eligible() - nodes().answering(now);
+    const core::ballot all = votes_so_far(op_, nodes(), late | owing);
+    if (all.result() == core::verdict::lost) return explain(errc::no_quorum, all);
   }
   return too_slow_for(limit);
 }
