@@ -75,7 +75,7 @@ tests:
   # Renewals begin to fail and to come late after two hours, and a lock is lost.
   - interval: 10s
     input_series:
-      - {series: 'redlock_losses_total{job="app",instance="a",reason="ran_out"}', values: '0x750 1x49'}
+      - {series: 'redlock_losses_total{job="app",instance="a",reason="ran_out"}', values: '0x762 1x37'}
       - {series: 'redlock_acquires_total{job="app",instance="a",result="granted"}', values: '0+100x800'}
       - {series: 'redlock_acquires_total{job="app",instance="a",result="held_by_other"}', values: '0+100x800'}
       - {series: 'redlock_acquires_total{job="app",instance="a",result="too_slow"}', values: '0x720 3+3x79'}
