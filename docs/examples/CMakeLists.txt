@@ -17,7 +17,7 @@ target_link_libraries(example_metrics PRIVATE redlock::prometheus PkgConfig::pro
 add_executable(example_worker faults/worker.cc)
 target_link_libraries(example_worker PRIVATE redlock::redlock redlock_flags)
 
-add_executable(example_testing testing.cc scheduler_test.cc)
+add_executable(example_testing testing.cc scheduler_test.cc server_test.cc)
 target_link_libraries(example_testing PRIVATE asio_coroutines)
 target_link_libraries(example_testing PRIVATE redlock::testing GTest::gtest_main redlock_test_flags)
 

@@ -1,7 +1,7 @@
 # awk -v out=FILE -f recipes.awk PAGE…: writes a program for recipes_test.py, from the C++ blocks
 # that use `locks`. Its argument is the heading of the block to run. Without one, it
 # lists the headings. A block's work() prints "working", waits for a line, and throws unless it is
-# empty.
+# empty. A block that is a file of its own needs a case below, or a test elsewhere.
 
 /^#+ / && !inside { heading = $0; sub(/^#+ /, "", heading) }
 /^```cpp$/ { inside = 1; block = ""; next }
@@ -14,7 +14,7 @@
     add("Asio coroutine", "asio::io_context io;\n" \
         "asio::co_spawn(io, in_a_coroutine(locks), asio::detached);\nio.run();\n")
     add("Asio callback", "asio::io_context io;\nwith_a_callback(locks, io);\nio.run();\n")
-  } else if (block ~ /locks\.(acquire|with|inspect)/) {
+  } else if (block !~ /^#include/ && block ~ /locks\.(acquire|with|inspect)/) {
     add(heading, block)
   }
 }

@@ -91,6 +91,10 @@ class ACppRecipe(OnHosts):
         self.at_work(self.sh(f"redlock run --label desk-7 invoice/42 -- sh -c '{WORK}'"))
         self.expect(self.start(RECIPES, "Show who holds it"), 0, "held by desk-7")
 
+    def test_the_server_is_the_one_that_server_test_runs(self) -> None:
+        block = re.search("## In a server.*?```cpp\n(.*?)```", page("locks.md"), re.S)[1]
+        self.assertIn(block, page("examples/server.h"))
+
     def test_no_example_pays_with_only_a_lock(self) -> None:
         files = [DOCS.parent / "README.md", *DOCS.glob("*.md"), *DOCS.glob("examples/*.*")]
         paying = [file.name for file in files if re.search(rb'\("pa(y|id)', file.read_bytes())]

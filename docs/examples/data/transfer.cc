@@ -12,6 +12,7 @@
 #include <cstdio>
 #include <limits>
 #include <memory>
+#include <optional>
 #include <stdexcept>
 #include <string>
 #include <string_view>
@@ -110,7 +111,32 @@ void record(database& db, const std::string& operation, const std::string& outco
   db.run(is_new && update(db, first) && update(db, second) ? "COMMIT" : "ROLLBACK");
 }
 
-// Returns the recorded outcome.
+// Reads, decides, and records the outcome unless another writer comes first.
+void try_transfer(database& db, const std::string& operation, std::int64_t from_id,
+                  std::int64_t to_id, std::int64_t amount) {
+  account_row from = read_account(db, from_id);
+  account_row to = read_account(db, to_id);
+
+  // Slow work goes here. It may run again, so it must have no outside effects.
+  const bool fits =
+      from.balance >= amount && to.balance <= std::numeric_limits<std::int64_t>::max() - amount;
+  if (fits) {
+    from.balance -= amount;
+    to.balance += amount;
+  }
+
+  // Write a refusal too: only the write shows that the reads were current.
+  record(db, operation, fits ? "paid" : "declined", from, to);
+}
+
+// Unlike a SELECT, this waits until a synchronous standby has the outcome too.
+std::optional<std::string> recorded_outcome(database& db, const std::string& operation) {
+  const char* report = "UPDATE operation SET outcome = outcome WHERE id = $1 RETURNING outcome";
+  const auto row = db.run(report, {operation}).row;
+  return row.empty() ? std::nullopt : std::optional(row[0]);
+}
+
+// Returns the recorded outcome, which an earlier attempt may have decided.
 std::string transfer(const std::string& operation, std::int64_t from_id, std::int64_t to_id,
                      std::int64_t amount) {
   if (from_id == to_id) throw std::invalid_argument("the accounts must differ");
@@ -119,30 +145,27 @@ std::string transfer(const std::string& operation, std::int64_t from_id, std::in
   database db;
   const std::vector names{"account/" + std::to_string(from_id), "account/" + std::to_string(to_id)};
 
-  for (int attempt = 0; attempt < 10; ++attempt) {
-    // The lock only saves retries, so nothing below needs to check held(). max_hold frees it
-    // for other workers if the database falls silent.
-    const auto lease = locks.acquire(names, {.wait = 30s, .max_hold = 20s});
-    if (!lease) throw std::runtime_error(lease.error().message());
-    account_row from = read_account(db, from_id);
-    account_row to = read_account(db, to_id);
-
-    // Slow work goes here. It may run again, so it must have no outside effects.
-    const bool fits =
-        from.balance >= amount && to.balance <= std::numeric_limits<std::int64_t>::max() - amount;
-    if (fits) {
-      from.balance -= amount;
-      to.balance += amount;
+  auto outcome = recorded_outcome(db, operation);  // A repeated request needs no lock.
+  for (int attempt = 0; !outcome && attempt < 10; ++attempt) {
+    // The lock only saves retries, so nothing needs to check held(). max_hold frees it for other
+    // workers if the database falls silent, and their ten waits together outlast that.
+    const auto lease = locks.acquire(names, {.wait = 3s, .max_hold = 20s, .give_up_after = 3s});
+    if (lease) {
+      try_transfer(db, operation, from_id, to_id, amount);
+    } else if (lease.error() == redlock::errc::no_quorum) {
+      // This is safe ONLY IF every writer of these rows follows the recipe, no reader relies on
+      // the lock, and the work has no outside effect and needs no fence. Otherwise, throw.
+      std::fprintf(stderr, "going on without the lock: %s\n", lease.error().message().c_str());
+      try_transfer(db, operation, from_id, to_id, amount);
+    } else if (lease.error() == redlock::errc::held_by_other) {
+      std::fprintf(stderr, "%s\n", lease.error().message().c_str());  // It costs this attempt.
+    } else {
+      throw std::runtime_error(lease.error().message());
     }
-
-    // Write a refusal too: only the write shows that the reads were current.
-    record(db, operation, fits ? "paid" : "declined", from, to);
-    // Unlike a SELECT, this waits until a synchronous standby has the outcome too.
-    const char* report = "UPDATE operation SET outcome = outcome WHERE id = $1 RETURNING outcome";
-    const auto recorded = db.run(report, {operation}).row;
-    if (!recorded.empty()) return recorded[0];  // an earlier attempt may have decided
+    outcome = recorded_outcome(db, operation);
   }
-  throw std::runtime_error("too many conflicts");
+  if (!outcome) throw std::runtime_error("the accounts stayed busy for ten attempts");
+  return *outcome;
 }
 
 }  // namespace
