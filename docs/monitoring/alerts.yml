@@ -138,6 +138,22 @@ groups:
             {{ or $labels.app_kubernetes_io_name $labels.app $labels.service $labels.job }}
           action: "Run `redlock nodes` to see the cause."
 
+      # A master that answers late counts as up, and callers that cancel their acquires hide the
+      # failures from RedlockAcquiresFail. One stall stays in the range for less time than `for`.
+      # The rule uses only counters, which forked Python workers export too.
+      - alert: RedlockNodeTimesOut
+        expr: >-
+          label_replace(rate(redlock_node_timeouts_total[2m]) > ignoring (node, exported_node) group_left
+          0.1 * (rate(redlock_attempts_total[2m]) + sum without (result) (rate(redlock_renewals_total[2m]))),
+          "node", "$1", "exported_node", "(.+)")
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Commands from {{ $labels.instance }} to {{ $labels.node }} keep timing out"
+          action: >-
+            Check that master's CPU, disk, SLOWLOG and network, and do not restart it. If only one
+            instance reports it, check that instance's CPU and network.
+
       # A one-minute guard after a restart is normal. If a master's clock is behind, the probe may
       # guard the healthy ones instead, so it leaves that case to RedlockClockOffset.
       - alert: RedlockNodeGuarded

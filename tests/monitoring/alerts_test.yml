@@ -177,6 +177,80 @@ tests:
           - {labels: '{alertname="RedlockNodeRefusesWrites",node="n1",code="OOM"}', value: 1}
           - {labels: '{alertname="RedlockNoLeader",election="e"}', value: 1}
 
+  # From the fifth minute to the fifteenth, two masters answer late, and every acquire is cancelled.
+  - interval: 1m
+    input_series:
+      - {series: 'redlock_quorum{job="app",instance="a"}', values: '2x20'}
+      - {series: 'redlock_voters{job="app",instance="a"}', values: '3x20'}
+      - {series: 'redlock_acquires_total{job="app",instance="a",result="cancelled"}', values: '0x5 20+20x9 200x4'}
+      - {series: 'redlock_attempts_total{job="app",instance="a"}', values: '0+80x20'}
+      - {series: 'redlock_renewals_total{job="app",instance="a",result="confirmed"}', values: '0x20'}
+      - {series: 'redlock_node_timeouts_total{job="app",instance="a",node="n1"}', values: '0x5 160+160x9 1600x4'}
+      - {series: 'redlock_node_timeouts_total{job="app",instance="a",node="n2"}', values: '0x5 160+160x9 1600x4'}
+      - {series: 'redlock_node_timeouts_total{job="app",instance="a",node="n3"}', values: '0x20'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertstate="firing"})', eval_time: 10m, exp_samples: []}
+      - expr: count by (alertname, instance, node) (ALERTS{alertstate="firing"})
+        eval_time: 12m
+        exp_samples:
+          - {labels: '{alertname="RedlockNodeTimesOut",instance="a",node="n1"}', value: 1}
+          - {labels: '{alertname="RedlockNodeTimesOut",instance="a",node="n2"}', value: 1}
+      - {expr: 'count(ALERTS)', eval_time: 18m, exp_samples: []}
+
+  # Four quiet instances have one timeout each, one after the other.
+  - interval: 10s
+    input_series:
+      - {series: 'redlock_attempts_total{job="app",instance="a"}', values: '0x90'}
+      - {series: 'redlock_renewals_total{job="app",instance="a",result="confirmed"}', values: '0x90'}
+      - {series: 'redlock_node_timeouts_total{job="app",instance="a",node="n1"}', values: '0x6 1x83'}
+      - {series: 'redlock_attempts_total{job="app",instance="b"}', values: '0x90'}
+      - {series: 'redlock_renewals_total{job="app",instance="b",result="confirmed"}', values: '0x90'}
+      - {series: 'redlock_node_timeouts_total{job="app",instance="b",node="n1"}', values: '0x15 1x74'}
+      - {series: 'redlock_attempts_total{job="app",instance="c"}', values: '0x90'}
+      - {series: 'redlock_renewals_total{job="app",instance="c",result="confirmed"}', values: '0x90'}
+      - {series: 'redlock_node_timeouts_total{job="app",instance="c",node="n1"}', values: '0x24 1x65'}
+      - {series: 'redlock_attempts_total{job="app",instance="d"}', values: '0x90'}
+      - {series: 'redlock_renewals_total{job="app",instance="d",result="confirmed"}', values: '0x90'}
+      - {series: 'redlock_node_timeouts_total{job="app",instance="d",node="n1"}', values: '0x33 1x56'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertstate="pending"})', eval_time: 2m, exp_samples: [{value: 1}]}
+      - {expr: 'count_over_time(ALERTS{alertstate="firing"}[1h])', eval_time: 15m, exp_samples: []}
+
+  # Two masters stall for a minute, in which all commands time out.
+  - interval: 10s
+    input_series:
+      - {series: 'redlock_attempts_total{job="app",instance="a"}', values: '0+100x90'}
+      - {series: 'redlock_renewals_total{job="app",instance="a",result="confirmed"}', values: '0x90'}
+      - {series: 'redlock_node_timeouts_total{job="app",instance="a",node="n1"}', values: '0x6 200+200x5 1200x77'}
+      - {series: 'redlock_node_timeouts_total{job="app",instance="a",node="n2"}', values: '0x6 200+200x5 1200x77'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertstate="pending"})', eval_time: 2m, exp_samples: [{value: 2}]}
+      - {expr: 'count_over_time(ALERTS{alertstate="firing"}[1h])', eval_time: 15m, exp_samples: []}
+
+  # In a rolling restart, each master in turn is silent while it shuts down.
+  - interval: 10s
+    input_series:
+      - {series: 'redlock_attempts_total{job="app",instance="a"}', values: '0+4x90'}
+      - {series: 'redlock_renewals_total{job="app",instance="a",result="confirmed"}', values: '0x90'}
+      - {series: 'redlock_node_timeouts_total{job="app",instance="a",node="n1"}', values: '0x6 8x83'}
+      - {series: 'redlock_node_timeouts_total{job="app",instance="a",node="n2"}', values: '0x15 8x74'}
+      - {series: 'redlock_node_timeouts_total{job="app",instance="a",node="n3"}', values: '0x24 8x65'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertstate="pending"})', eval_time: 2m, exp_samples: [{value: 1}]}
+      - {expr: 'count_over_time(ALERTS{alertstate="firing"}[1h])', eval_time: 15m, exp_samples: []}
+
+  # A small share of the commands always times out. One instance acquires, and the other renews.
+  - interval: 10s
+    input_series:
+      - {series: 'redlock_attempts_total{job="app",instance="a"}', values: '0+100x90'}
+      - {series: 'redlock_renewals_total{job="app",instance="a",result="confirmed"}', values: '0x90'}
+      - {series: 'redlock_node_timeouts_total{job="app",instance="a",node="n1"}', values: '0+5x90'}
+      - {series: 'redlock_attempts_total{job="app",instance="b"}', values: '0x90'}
+      - {series: 'redlock_renewals_total{job="app",instance="b",result="confirmed"}', values: '0+100x90'}
+      - {series: 'redlock_node_timeouts_total{job="app",instance="b",node="n1"}', values: '0+5x90'}
+    promql_expr_test:
+      - {expr: 'count_over_time(ALERTS[1h])', eval_time: 15m, exp_samples: []}
+
   # A rolling restart, in which the probe sees no spare for four minutes.
   - interval: 30s
     input_series:
