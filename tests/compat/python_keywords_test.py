@@ -4,11 +4,12 @@ import ast
 import inspect
 import subprocess
 import sys
+from collections.abc import Iterator
 
 import redlock_native
 
 
-def released_keywords(release):
+def released_keywords(release: str) -> Iterator[tuple[str, str]]:
     """Yields the name of the method and of the keyword, from the release's source."""
     source = subprocess.check_output(
         ["git", "show", f"{release}:lib/python/redlock_native/_manager.py"], text=True)
@@ -19,7 +20,7 @@ def released_keywords(release):
             yield from ((method.name, keyword.arg) for keyword in method.args.kwonlyargs)
 
 
-def main(release):
+def main(release: str) -> None:
     released = set(released_keywords(release))
     assert ("lock", "wait") in released, released
     missing = sorted(

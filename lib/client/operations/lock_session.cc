@@ -236,7 +236,7 @@ bool lock_session::gives_up_if_late(core::time_point now) noexcept {
   // A waiter that knows of other clients joins their queue before its first attempt (W5).
   const bool joins_first = admission.is_idle() && config_->fair && config_->wait.count() > 0 &&
                            !services_.keys.others_at(key()).empty();
-  if (joins_first) limit.round_trips += time_limit::usual_round_trips;
+  limit.round_trips += joins_first ? time_limit::usual_round_trips : services_.admission.margin();
   if (!limit.is_too_short(nodes(), *config_, now)) return false;
   give_up(now);
   return true;
@@ -245,6 +245,7 @@ bool lock_session::gives_up_if_late(core::time_point now) noexcept {
 void lock_session::on_admitted(core::time_point now) noexcept {
   was_held_back_ = true;
   if (gives_up_if_late(now)) return;
+  services_.admission.on_attempt_admitted();
   step({input_kind::on_admitted}, now, [&](core::outbox& out) { op_.on_timer({}, now, out); });
 }
 
@@ -289,6 +290,7 @@ void lock_session::notice_detached(core::time_point now) noexcept {
 }
 
 void lock_session::cancel(core::time_point now) noexcept {
+  if (was_held_back_ && op_.has_open_attempt()) services_.admission.on_attempt_cut_short();
   step({input_kind::cancel}, now, [&](core::outbox& out) { op_.cancel(now, out); });
 }
 
@@ -546,8 +548,12 @@ failure lock_session::why_out_of_time(const time_limit& limit) const {
   };
   const bool is_overloaded =
       was_held_back_ || limit.has_started_late || services_.admission.has_queue();
-  core::node_set late = limit.silent_nodes(nodes(), services_.loop.timeouts().now());
-  if (!is_overloaded) late = late | limit.slow_nodes(nodes());
+  // Slow nodes fill the admission queue too. The manager's own load delays a reply by at most a
+  // quarter of a node timeout (A2).
+  const core::nanoseconds own_delay =
+      is_overloaded ? config_->node_timeout / 4 : core::nanoseconds{0};
+  const core::node_set late = limit.silent_nodes(nodes(), services_.loop.timeouts().now()) |
+                              limit.slow_nodes(nodes(), own_delay);
   const core::ballot votes = votes_so_far(op_, nodes(), late);
   if (lacks_quorum(votes)) return explain(errc::no_quorum, votes);
   if (acquires && !votes.no().empty() && votes.has_quorum_of_replies())

@@ -33,10 +33,11 @@ core::node_set time_limit::silent_nodes(const lane_nodes& lane,
   return found;
 }
 
-core::node_set time_limit::slow_nodes(const lane_nodes& lane) const noexcept {
+core::node_set time_limit::slow_nodes(const lane_nodes& lane,
+                                      core::nanoseconds least) const noexcept {
   core::node_set found;
   for (const core::node_id n : lane.eligible()) {
-    if (lane[n].commands().recent_round_trip() >= end - start) found.insert(n);
+    if (lane[n].commands().recent_round_trip() >= std::max(end - start, least)) found.insert(n);
   }
   return found;
 }

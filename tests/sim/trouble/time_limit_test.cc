@@ -18,6 +18,14 @@ options prompt(options o = {}) {
   return o;
 }
 
+void pause_servers(default_world& world, ns time) {
+  for (server& s : world.nodes.servers()) s.stopped = world.run.now() + time;
+}
+
+void delay_replies(default_world& world, ns lag) {
+  for (server& s : world.nodes.servers()) s.lag = lag;
+}
+
 struct kind_of_lock {
   const char* name;
   lock_options options = {};
@@ -115,13 +123,6 @@ class a_time_limit : public ::testing::TestWithParam<deployment_kind> {
       story(world, calls);
       calls.expect_nothing_left();
     }
-  }
-
-  static void pause_servers(default_world& world, ns time) {
-    for (server& s : world.nodes.servers()) s.stopped = world.run.now() + time;
-  }
-  static void delay_replies(default_world& world, ns lag) {
-    for (server& s : world.nodes.servers()) s.lag = lag;
   }
 };
 
@@ -276,6 +277,19 @@ TEST_P(a_time_limit, on_slow_nodes_costs_no_connection_and_no_lease) {
   EXPECT_LE(most_pending[2], most_pending[1] * 11 / 10);
 }
 
+TEST_P(a_time_limit, blames_slow_nodes_that_have_filled_the_admission_queue) {
+  default_world world(GetParam());
+  lock_manager& locks = world.add_client(false, prompt());
+  delay_replies(world, 400 * ms);
+  for (int i = 0; i < 3'000; ++i) {
+    locks.acquire_async(lock_keys[1], {.give_up_after = time_allowed}).then([](auto) {});
+    world.pass(ms);
+  }
+  world.pass(time_allowed.count());
+  EXPECT_GT(locks.metrics().admission_delay.total(), 0U);
+  EXPECT_EQ(locks.metrics().failures[errc::no_quorum], 3'000U);
+}
+
 TEST_P(a_time_limit, on_paused_nodes_sends_one_window_of_attempts) {
   default_world world(GetParam());
   lock_manager& locks = world.add_client(false, prompt());
@@ -348,6 +362,22 @@ double share_granted_under_overload(lock_options o, bool is_set) {
 TEST(lasting_overload, leaves_limited_acquires_half_of_their_grants) {
   EXPECT_GE(share_granted_under_overload({}, false), 0.5);
   EXPECT_GE(share_granted_under_overload({.wait = time_allowed, .fenced = true}, false), 0.5);
+}
+
+// With a fixed margin, a quarter of these attempts would be cut short.
+TEST(lasting_overload, wastes_few_attempts_although_the_rounds_vary) {
+  default_world world(deployment_kind::standalone, 1, ms, 30 * us);
+  lock_manager& locks = world.add_client(false, prompt({.batching = false}));
+  chance lags(1);
+  for (int i = 0; i < 20'000; ++i) {
+    if (i % 400 == 0) delay_replies(world, lags.upto(30 * ms));
+    locks.acquire_async(std::to_string(i) + "a", {.give_up_after = time_allowed}).then([](auto) {});
+    world.pass(30 * us);
+  }
+  world.pass(1'000 * ms);
+  const metrics all = locks.metrics();
+  EXPECT_GE(all.grants, all.attempts * 85 / 100);
+  std::printf("WASTE %lu %lu\n", all.grants, all.attempts);
 }
 
 TEST(lasting_overload, leaves_limited_sets_half_of_their_grants) {
