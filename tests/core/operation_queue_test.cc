@@ -170,7 +170,8 @@ TEST(AWaiter, ThatIsNotServedJoinsThoseWhoWaitElsewhere) {  // W10
     c.answer(2, answer::foreign);
     c.answer_waiting(2, answer::refused, others ? 1 : 0);
     c.cancel();
-    EXPECT_EQ(c.sent(verb::leave), (others ? nodes{1, 2} : nodes{1}));
+    // The lead's poll is still unanswered, so the waiter leaves there twice (W9).
+    EXPECT_EQ(c.sent(verb::leave), (others ? nodes{1, 2, 1} : nodes{1, 1}));
   }
 }
 

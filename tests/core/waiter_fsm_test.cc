@@ -38,7 +38,7 @@ class one_who_waits {
   }
   void give_up() {
     say([&](const auto& c) {
-      waiter.on_finished(c.port, false);
+      waiter.on_finished(c.port, false, nodes_.lead);
       return c.retry_at;
     });
   }

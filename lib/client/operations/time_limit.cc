@@ -37,7 +37,7 @@ core::node_set time_limit::slow_nodes(const lane_nodes& lane,
                                       core::nanoseconds least) const noexcept {
   core::node_set found;
   for (const core::node_id n : lane.eligible()) {
-    if (lane[n].commands().recent_round_trip() >= std::max(end - start, least)) found.insert(n);
+    if (lane[n].commands().last_round_trip() >= std::max(end - start, least)) found.insert(n);
   }
   return found;
 }

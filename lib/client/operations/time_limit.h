@@ -31,7 +31,7 @@ struct time_limit {
   // The client has read all replies up to `read_until`.
   [[nodiscard]] core::node_set silent_nodes(const lane_nodes& lane,
                                             core::time_point read_until) const noexcept;
-  // Returns the nodes whose recent replies took longer than the whole limit, and at least `least`.
+  // Returns the nodes whose latest reply took longer than the whole limit, and at least `least`.
   [[nodiscard]] core::node_set slow_nodes(const lane_nodes& lane,
                                           core::nanoseconds least) const noexcept;
 };

@@ -409,7 +409,7 @@ void acquire_scheduler::on_finished(request_port& port) noexcept {
   awaits_admission_ = false;
   phase_ = phase::done;
   tie_.reset();
-  waiter_.on_finished(port, lock_.is_held());
+  waiter_.on_finished(port, lock_.is_held(), queues_.lead());
 }
 
 // ---- Replies, wake-ups and nodes ----

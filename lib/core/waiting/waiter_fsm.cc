@@ -430,8 +430,10 @@ time_point waiter_fsm::earliest_attempt(const context& c) const noexcept {
 }
 
 // An unused turn goes to the next waiter, or the lock would stay idle until a poll (W9).
-void waiter_fsm::on_finished(request_port& port, bool was_granted) noexcept {
-  const node_set listed = listed_ & port.lock().context().nodes.reachable();
+void waiter_fsm::on_finished(request_port& port, bool was_granted,
+                             std::optional<node_id> lead) noexcept {
+  const bool has_entry =
+      lead && (listed_ & port.lock().context().nodes.reachable()).contains(*lead);
   leave_queues(port, was_granted);
   const bool is_permit = port.lock().context().config->mode == lock_mode::permit;
   const bool is_woken = state_ == state::woken;
@@ -441,8 +443,8 @@ void waiter_fsm::on_finished(request_port& port, bool was_granted) noexcept {
   if (has_unused_turn) return pass_turn(port);
   // A poll may have added the entry again after a wake-up that is still on its way. The leave above
   // then only removes that entry. A second one finds none, and passes the reservation on.
-  if (was_granted || (!is_rejoining_ && !may_have_rejoined_)) return;
-  for (const node_id n : listed) port.leave(n, queueing::none, false);
+  const bool may_have_crossed = has_entry && (is_rejoining_ || may_have_rejoined_);
+  if (may_have_crossed && !was_granted) port.leave(*lead, queueing::none, false);
 }
 
 // Asks the node that woke this waiter to wake the next one instead.

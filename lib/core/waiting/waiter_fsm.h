@@ -73,7 +73,7 @@ class waiter_fsm {
   // Call this if its attempt has failed and the next one follows at once.
   void keep_turn(const context& c) noexcept;
   void on_prompt() noexcept { is_prompted_ = !is_first_ && !listed_.empty(); }
-  void on_finished(request_port& port, bool was_granted) noexcept;
+  void on_finished(request_port& port, bool was_granted, std::optional<node_id> lead) noexcept;
 
   [[nodiscard]] state where() const noexcept { return state_; }
   // True if the latest attempt followed a wake-up.

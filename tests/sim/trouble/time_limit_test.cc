@@ -377,7 +377,6 @@ TEST(lasting_overload, wastes_few_attempts_although_the_rounds_vary) {
   world.pass(1'000 * ms);
   const metrics all = locks.metrics();
   EXPECT_GE(all.grants, all.attempts * 85 / 100);
-  std::printf("WASTE %lu %lu\n", all.grants, all.attempts);
 }
 
 TEST(lasting_overload, leaves_limited_sets_half_of_their_grants) {
