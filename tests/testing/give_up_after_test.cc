@@ -127,14 +127,18 @@ TEST_F(give_up_after, ends_the_retries_of_a_split_vote) {
 
 TEST_F(give_up_after, of_one_acquire_does_not_end_another_of_its_owner) {
   delay_all(40ms);
-  const started first(locks.acquire_async("a", {.owner = "me", .give_up_after = 20ms}));
-  const started second(locks.acquire_async("a", {.owner = "me"}));
-  const started third(locks.acquire_async("a", {.owner = "me", .give_up_after = 10ms}));
+  const auto start_with = [&](nanoseconds limit) {
+    return started(locks.acquire_async("a", {.owner = "me", .give_up_after = limit}));
+  };
+  // The second takes over from the first, and tries for the others too.
+  const started first = start_with(5ms), second = start_with(30ms);
+  const started unlimited = start_with(wait_forever), follower = start_with(10ms);
   nodes.advance(10ms);
-  EXPECT_EQ(error_of(third.outcome()), errc::no_quorum);
-  nodes.advance(1s);
   EXPECT_EQ(error_of(first.outcome()), errc::no_quorum);
-  EXPECT_TRUE(second.outcome());
+  EXPECT_EQ(error_of(follower.outcome()), errc::no_quorum);
+  nodes.advance(1s);
+  EXPECT_EQ(error_of(second.outcome()), errc::no_quorum);
+  EXPECT_TRUE(unlimited.outcome());
 }
 
 TEST_F(give_up_after, ends_an_adoption_and_keeps_its_keys) {
