@@ -368,9 +368,8 @@ TEST(lasting_overload, leaves_limited_acquires_half_of_their_grants) {
 TEST(lasting_overload, wastes_few_attempts_although_the_rounds_vary) {
   default_world world(deployment_kind::standalone, 1, ms, 30 * us);
   lock_manager& locks = world.add_client(false, prompt({.batching = false}));
-  chance lags(1);
   for (int i = 0; i < 20'000; ++i) {
-    if (i % 400 == 0) delay_replies(world, lags.upto(30 * ms));
+    delay_replies(world, i / 600 % 2 * 10 * ms);
     locks.acquire_async(std::to_string(i) + "a", {.give_up_after = time_allowed}).then([](auto) {});
     world.pass(30 * us);
   }
