@@ -107,6 +107,13 @@ TEST(a_covered_world, fails_if_it_has_a_fault_that_the_promise_does_not_list) {
             "the promise does not list flush_scripts");
 }
 
+TEST(a_covered_world, may_have_the_faults_of_a_sentinel_group_that_a_rollout_has_added) {
+  constexpr std::uint64_t seed = 68'874'357'901'153'032;
+  const fault_profile world = fault_profile::drawn(seed);
+  ASSERT_EQ(world.deployment(), deployment_kind::cluster_as_node);
+  EXPECT_FALSE(run_world(world, seed));
+}
+
 TEST(a_covered_world, fails_if_its_faults_would_excuse_a_fence) {
   EXPECT_EQ(first_violation_in("fenced=1 clock_back=1"),
             "a covered world exempts a case of fence_order");

@@ -90,9 +90,13 @@ class world {
 
 // `before`: the counts at the start of the world.
 std::optional<violation> unlisted_fault(const run_state& run, const coverage& before) {
+  deployment_kind topology = run.profile.deployment();
+  // The nodes that a rollout adds beside a cluster are Sentinel groups.
+  if (topology == deployment_kind::cluster_as_node && run.profile.rollouts != 0)
+    topology = deployment_kind::mixed;
   for (std::size_t i = 0; i < fault_words.size(); ++i) {
     const auto f = static_cast<fault>(i);
-    if (run.seen.of(f) == before.of(f) || is_listed(f, run.profile.deployment())) continue;
+    if (run.seen.of(f) == before.of(f) || is_listed(f, topology)) continue;
     return violation{{"covered", "the promise does not list " + std::string(fault_words.at(i))},
                      run.now(),
                      run.events};
