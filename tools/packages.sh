@@ -104,7 +104,7 @@ sets_of() {
       api-docs) echo doxygen python3 ;;
       lint)
         sets_of api-docs
-        echo clang-format clang-tidy shellcheck git lua-check mypy python3 python3-venv
+        echo clang-tidy shellcheck git lua-check mypy python3 python3-venv
         echo libpq-dev  # for clang-tidy on docs/examples/data
         ;;
       macos) sets_of testing && echo libasio-dev binutils python3 python3-venv ;;
