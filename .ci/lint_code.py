@@ -90,6 +90,10 @@ def new_files(baseline: str) -> set[Path]:
     return {file for file in all_files() if str(file) not in old}
 
 
+def is_product(file: Path) -> bool:
+    return file.parts[0] in PRODUCT
+
+
 def is_test(file: Path) -> bool:
     return file.parts[0] == "tests" or file.stem.endswith("_test") or file.stem.startswith("test_")
 
@@ -141,7 +145,7 @@ def make_batches(files: set[Path], one_source_each: bool) -> list[Batch]:
     batches: dict[Path, Batch] = {}
     for file in sorted(files, key=lambda file: (file.suffix in SOURCES, file)):
         # A source that is not built may be the alternative to one that is, like no_tls.cc.
-        is_alternative = file not in built and file.parts[0] in PRODUCT
+        is_alternative = file not in built and is_product(file)
         is_frozen = file.is_relative_to("tests/compat")  # their names clash, and cannot change
         alone = file.suffix in SOURCES and (one_source_each or is_alternative or is_frozen)
         alone = alone or b"#include <boost/" in file.read_bytes()  # clashes with standalone Asio
@@ -248,7 +252,7 @@ def tidy_batch(batch: Batch, checks: str, covered: set[Path]) -> set[Line]:
 
 
 def check_cpp(new: set[Path], analyze: bool, only: list[Path]) -> bool:
-    covered = new | {file for file in all_files() if file.parts[0] in PRODUCT}
+    covered = new | set(filter(is_product, all_files()))
     # lint_peers checks these, since they need another library's headers.
     covered = {file for file in covered if not file.is_relative_to("bench/peers")}
     if not analyze:  # only long stages build these, and they are too slow for every run
@@ -259,17 +263,22 @@ def check_cpp(new: set[Path], analyze: bool, only: list[Path]) -> bool:
         batches = [b for b in batches if any(f.is_relative_to(p) for f in b.files for p in only)]
         if not batches:
             raise LintError("none of these paths has C++ that is checked")
-    off = [] if analyze else ["clang-analyzer-*"]
+    changes = []  # to the checks of .clang-tidy
     if b"version 14." not in subprocess.check_output(["clang-tidy", "--version"]):
-        off += ONLY_IN_VERSION_14
-    checks = ",".join(f"-{check}" for check in off)
+        changes += [f"-{check}" for check in ONLY_IN_VERSION_14]
     if not analyze:  # the compiler finds the same names, and the check takes a seventh of the time
-        checks += ",-bugprone-reserved-identifier,clang-diagnostic-reserved-*"
+        changes += ["-bugprone-reserved-identifier", "clang-diagnostic-reserved-*"]
+
+    def checks_of(batch: Batch) -> str:
+        # The analyzer is slowest on tests, where each assertion doubles the paths.
+        with_analyzer = analyze and is_product(batch.files[0])
+        return ",".join(changes if with_analyzer else [*changes, "-clang-analyzer-*"])
+
     found: set[Line] = set()
     with ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
-        results = pool.map(lambda batch: tidy_batch(batch, checks, covered), batches)
+        results = pool.map(lambda batch: tidy_batch(batch, checks_of(batch), covered), batches)
         for done, (batch, findings) in enumerate(zip(batches, results, strict=True), 1):
-            if analyze:  # this takes more than an hour
+            if analyze:  # this is slow enough to need a sign of progress
                 print(f"[{done}/{len(batches)}] {batch.files[0]}", file=sys.stderr)
             report(findings - found)
             found |= findings

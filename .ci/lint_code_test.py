@@ -78,6 +78,14 @@ class LintCodeTest(unittest.TestCase):
         self.write("lib/b.cc", "int a__b();\n#define A__B\n")
         self.expect("tidy", "lib/b.cc:1", "lib/b.cc:2")
 
+    def test_the_analyzer_reads_only_the_product_and_the_other_checks_everything(self) -> None:
+        divides_by_zero = "int f() {\n  int zero = 0;\n  return 1 / zero;\n}\n"
+        for name in ("lib/b.cc", "tools/c.cc", "tests/d.cc"):
+            self.write(name, divides_by_zero + "int* p = 0;\n")
+        others = ["lib/b.cc:5", "tools/c.cc:5", "tests/d.cc:5"]
+        self.expect("tidy", *others)
+        self.expect("analyze", *others, "lib/b.cc:3", "tools/c.cc:3")
+
     def test_code_that_does_not_compile_fails(self) -> None:
         self.write("lib/b.cc", '#include "missing.h"\n')
         self.expect("tidy", "lib/b.cc:1")
