@@ -1,4 +1,4 @@
-# The long stages of .ci/run, one job each, except for those that need micromamba.
+# The long stages of .ci/run, one job each.
 name: Weekly
 
 on:
@@ -54,6 +54,11 @@ jobs:
           # `compat` and `bench` build earlier releases, and `tidy` compares with one.
           fetch-depth: 0
           persist-credentials: false
+      # The stages install what they need with it, from conda-forge only.
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+          post-cleanup: none
       # This is the cache of ci.yml. If each job saved its own, they would evict that one.
       - uses: actions/cache/restore@v4
         with:
