@@ -31,8 +31,9 @@ static void lock(redlock_manager* locks, int loses) {
 }
 
 static void serve(redlock_manager* locks, int client) {
+  require(client >= 0, "accept");
   FILE* const request = fdopen(client, "r");
-  require(request != NULL, "accept");
+  require(request != NULL, "read the request");
   char* text = NULL;
   char line[1024];
   while (fgets(line, sizeof line, request) != NULL && line[0] != '\r') {
@@ -56,6 +57,7 @@ int main(int argc, char** argv) {
                                       .sin_port = htons((uint16_t)strtol(argv[1], NULL, 10)),
                                       .sin_addr = {htonl(INADDR_LOOPBACK)}};
   const int listener = socket(AF_INET, SOCK_STREAM, 0);
+  require(listener >= 0, "make a socket");
   require(bind(listener, (const struct sockaddr*)&address, sizeof address) == 0, "bind");
   require(listen(listener, 16) == 0, "listen");
   for (;;) serve(locks, accept(listener, NULL, NULL));

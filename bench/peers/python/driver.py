@@ -4,6 +4,7 @@ For each line of input, it runs for that many seconds, and prints the pairs per 
 """
 
 import asyncio
+import importlib
 import itertools
 import logging
 import os
@@ -30,8 +31,9 @@ def blocking_pair(package: str) -> Callable[[str], None]:
                 pass
     elif package == "pottery":
         import pottery
-        import redis  # type: ignore[import]
 
+        # With an import statement, Debian 12's mypy needs a comment that Debian 13's rejects.
+        redis = importlib.import_module("redis")
         masters = {redis.Redis.from_url(node) for node in PLAIN_NODES}
 
         def pair(name: str) -> None:
@@ -61,9 +63,9 @@ def async_pair(package: str) -> Callable[[str], Awaitable[None]]:
                 pass
     elif package == "pottery":
         import pottery
-        import redis.asyncio  # type: ignore[import]
 
-        masters = {redis.asyncio.Redis.from_url(node) for node in PLAIN_NODES}
+        redis = importlib.import_module("redis.asyncio")
+        masters = {redis.Redis.from_url(node) for node in PLAIN_NODES}
 
         async def pair(name: str) -> None:
             async with pottery.AIORedlock(key=name, masters=masters, auto_release_time=TTL):
