@@ -38,7 +38,8 @@ void takeover(benchmark::State& state, int signal) {
     state.SetIterationTime(times_ms.back() / 1000);
   }
   if (const std::string violation = first_violation(all.log()); !violation.empty()) {
-    return state.SkipWithError(violation.c_str());
+    const char* const text = violation.c_str();  // Debian 12's SkipWithError takes no string
+    return state.SkipWithError(text);
   }
   std::ranges::sort(times_ms);
   state.counters["p50_ms"] = times_ms[times_ms.size() / 2];

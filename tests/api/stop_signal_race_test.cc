@@ -59,7 +59,8 @@ TEST(two_threads_that_fire_one_stop_signal, each_continue_once_and_after_the_req
 }  // namespace
 
 void threads::pause_point(const volatile void* /*object*/) noexcept {
-  if (points_left > 0 && --points_left == 0) at_last_point();
+  if (points_left <= 0) return;
+  if (--points_left == 0) at_last_point();
 }
 
 }  // namespace redlock

@@ -233,7 +233,7 @@ TEST(a_campaign, does_not_call_a_server_unreachable_that_refuses_its_login) {
   nodes[0].set_password("new");
   nodes[0].require({"CLIENT", "KILL", "TYPE", "normal"});
   ASSERT_TRUE(eventually([&] { return locks.nodes()[0].state == node_state::denied; }));
-  const auto waiting = election(locks, "e").campaign_async().future();
+  [[maybe_unused]] const auto waiting = election(locks, "e").campaign_async().future();
   std::future<std::string> message = report.get_future();
   ASSERT_EQ(message.wait_for(patience), std::future_status::ready);
   EXPECT_TRUE(has_text(message.get(), ", so correct the login"));

@@ -64,7 +64,7 @@ class closing_with_a_busy_signal_thread : public testing::TestWithParam<const ch
 
     for (proxy& way : ways_) way.hold(direction::replies);
     const std::size_t sent = ways_[2].passed(direction::requests);
-    const auto renewed = held.renew_async().future();
+    [[maybe_unused]] const auto renewed = held.renew_async().future();
     ASSERT_TRUE(eventually([&] { return ways_[2].passed(direction::requests) > sent; }));
     auto closed = locks_.close().future();
     ASSERT_TRUE(eventually([&] { return !held.held(); }));

@@ -271,17 +271,18 @@ void node_pool::on_wakeup(std::size_t entry, const protocol::wakeup_message& m,
 bool node_pool::is_idle() const noexcept {
   const auto is_busy = [](const master_link& s) { return s.is_up() && s.commands().is_busy(); };
   if (std::ranges::none_of(links_, [&](const auto& s) { return is_busy(*s); })) return true;
-  return settings_.suspects_early() && std::ranges::all_of(lanes_, [&](const lane_nodes& l) {
-           std::size_t idle = 0;
-           for (const core::node_id n : l.view().up) {
-             if (!is_busy(l[n])) {
-               ++idle;
-             } else if (l[n].commands().suspected_at() > loop_.timeouts().now()) {
-               return false;
-             }
-           }
-           return idle >= settings_.quorum;
-         });
+  if (!settings_.suspects_early()) return false;
+  return std::ranges::all_of(lanes_, [&](const lane_nodes& l) {
+    std::size_t idle = 0;
+    for (const core::node_id n : l.view().up) {
+      if (!is_busy(l[n])) {
+        ++idle;
+      } else if (l[n].commands().suspected_at() > loop_.timeouts().now()) {
+        return false;
+      }
+    }
+    return idle >= settings_.quorum;
+  });
 }
 
 core::time_point node_pool::suspected_at(core::lane_id l, core::node_set nodes,

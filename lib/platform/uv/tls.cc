@@ -286,7 +286,7 @@ detail::tls_dates tls_session::dates() const noexcept {
   const process_gate gate(gate_section::tls_session);
   SSL_CTX* const own = SSL_get_SSL_CTX(session);
   STACK_OF(X509)* own_chain = nullptr;
-  SSL_CTX_get_extra_chain_certs(own, &own_chain);
+  SSL_CTX_get_extra_chain_certs(own, static_cast<void*>(&own_chain));
   const bool is_verified = SSL_get_verify_result(session) == X509_V_OK;
   return {
       .server = first_to_expire(nullptr, is_verified ? SSL_get0_verified_chain(session) : nullptr),

@@ -112,7 +112,7 @@ inline options manager_options(const keywords& read) {
   }
   read("key_prefix", o.key_prefix, "client_name", o.client_name);
   read("password_file", o.password_file, "sentinel_password_file", o.sentinel_password_file);
-  for (auto [of, tls] :
+  for (const auto& [of, tls] :
        {std::pair{std::string("tls_"), &o.tls}, {"sentinel_tls_", &o.sentinel_tls}}) {
     read(of + "ca_file", tls->ca_file, of + "server_name", tls->server_name);
     read(of + "certificate_file", tls->certificate_file, of + "key_file", tls->key_file);

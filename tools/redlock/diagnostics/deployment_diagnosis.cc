@@ -63,9 +63,9 @@ class deployment_diagnosis {
           fmt::format("does not let user {} {}", user_name(), purpose::name),
           acl_fix(cli_for(w), user_name(), " '+client|setname'", /*is_sentinel=*/true));
     }
-    if (const witness_report& first = first_with_id(w); &first != &w) {
+    if (const witness_report* first = first_with_id(w); first != &w) {
       add(severity::weak, "duplicate_witness", w.at.name(),
-          "has the same ID as " + first.at.name() + ": it counts once, but raises the majority",
+          "has the same ID as " + first->at.name() + ": it counts once, but raises the majority",
           "likely causes: one Sentinel under two addresses, a copied configuration file");
     }
   }
@@ -105,16 +105,16 @@ class deployment_diagnosis {
   }
   std::string cli_for(const witness_report& w) const { return contact_of(w).client; }
 
-  const witness_report& first_with_id(const witness_report& w) const {
-    if (w.sentinel_id.empty()) return w;
-    return *std::ranges::find(poll_.witnesses, w.sentinel_id, &witness_report::sentinel_id);
+  const witness_report* first_with_id(const witness_report& w) const {
+    if (w.sentinel_id.empty()) return &w;
+    return &*std::ranges::find(poll_.witnesses, w.sentinel_id, &witness_report::sentinel_id);
   }
 
   void check_sentinel_count() {
     std::size_t listed = 0;
     std::size_t known = 0;
     for (const witness_report& w : poll_.witnesses) {
-      listed += &first_with_id(w) == &w ? 1 : 0;
+      listed += first_with_id(w) == &w ? 1 : 0;
       known = std::max(known, w.sentinels_known);
     }
     if (poll_.table.group_size > poll_.witnesses.size()) return check_discovered(listed);
