@@ -270,7 +270,7 @@ def check_cpp(new: set[Path], analyze: bool, only: list[Path]) -> bool:
         changes += ["-bugprone-reserved-identifier", "clang-diagnostic-reserved-*"]
 
     def checks_of(batch: Batch) -> str:
-        # The analyzer is slowest on tests, where each assertion doubles the paths.
+        # With the analyzer on every file, a run would outlast the weekly workflow's limit.
         with_analyzer = analyze and is_product(batch.files[0])
         return ",".join(changes if with_analyzer else [*changes, "-clang-analyzer-*"])
 
