@@ -13,9 +13,7 @@ from pathlib import Path
 from signal import SIGCONT, SIGSTOP
 
 from servers import SLOTS, running
-
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "tests/support"))
-from live import ask, cluster_settings, free_port, wait_until
+from support.live import ask, cluster_settings, free_port, wait_until
 
 TOPOLOGIES = ("standalone", "sentinel", "cluster")
 # A server with a share of a core gets that share of each period, as under a container's limit.

@@ -7,11 +7,9 @@ import sys
 import tempfile
 import time
 from collections.abc import Iterator, Sequence
-from pathlib import Path
 from typing import NamedTuple
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "tests/support"))
-from live import ask, cluster_settings, free_port
+from support.live import ask, cluster_settings, free_port
 
 SLOTS = 16384
 

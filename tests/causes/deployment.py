@@ -11,9 +11,9 @@ import tempfile
 from contextlib import ExitStack
 from pathlib import Path
 
-from live import ask, wait_until
-from sandboxes import SandboxServer, run_sandbox
-from signals import send_signal
+from support.live import ask, wait_until
+from support.sandboxes import SandboxServer, run_sandbox
+from support.signals import send_signal
 
 SERVER = os.environ.get("REDLOCK_TEST_SERVER", "redis-server")
 USER = "locker on >secret ~* &* +@all"

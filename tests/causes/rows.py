@@ -6,10 +6,10 @@ import subprocess
 from collections.abc import Callable
 from dataclasses import dataclass
 
-from certificates import certify
 from deployment import SERVER, USER, Deployment, Skip
-from front import answer_in_http, front, relay
-from signals import send_signal
+from support.certificates import certify
+from support.front import answer_in_http, front, relay
+from support.signals import send_signal
 
 Step = Callable[[Deployment], object]
 EVERYWHERE = "standalone sentinel cluster"

@@ -19,7 +19,6 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 from deployment import Deployment, Skip
 from rows import OTHER_ADDRESS, ROWS, VERSION, Row
 

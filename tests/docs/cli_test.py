@@ -8,7 +8,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from manual import DOCS, PATIENCE, Server, page
+from support.manual import DOCS, PATIENCE, Server, page
 
 PAGE = page("cli.md")
 SERVERS = Server.all_in(Path(os.environ["REDLOCK_SANDBOX"]))

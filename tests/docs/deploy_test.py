@@ -18,10 +18,8 @@ from dataclasses import dataclass
 from pathlib import Path
 
 import yaml
-from manual import blocks_of
-
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
-from live import wait_until
+from support.live import wait_until
+from support.manual import blocks_of
 
 DEPLOY = Path(__file__).resolve().parents[2] / "docs/deploy"
 SERVER = os.environ.get("REDLOCK_TEST_SERVER", "redis-server")

@@ -11,7 +11,7 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from manual import DOCS, blocks_of, page
+from support.manual import DOCS, blocks_of, page
 
 TOOL, WORKER = (Path(argument).resolve() for argument in sys.argv[1:3])
 EXAMPLE = DOCS / "examples/faults"

@@ -7,7 +7,7 @@ import subprocess
 import unittest
 from urllib.parse import urlsplit
 
-from manual import page
+from support.manual import page
 
 PAGE = page("fencing.md")
 EARLIER, LATER = 2**53 - 2, 2**53 - 1

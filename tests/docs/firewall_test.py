@@ -9,7 +9,7 @@ import sys
 import time
 import unittest
 
-from manual import blocks_of
+from support.manual import blocks_of
 
 if os.environ.get("REDLOCK_OWN_NETWORK") != str(os.getpid()):
     os.environ["REDLOCK_OWN_NETWORK"] = str(os.getpid())

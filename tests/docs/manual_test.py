@@ -18,10 +18,8 @@ import unittest
 from pathlib import Path
 
 import yaml
-from manual import PATIENCE, Server, blocks_of, page, rules_of, words_of
-
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
-from live import ask, wait_until
+from support.live import ask, wait_until
+from support.manual import PATIENCE, Server, blocks_of, page, rules_of, words_of
 
 SANDBOXES = {"standalone": ["-n", "3"], "sentinel": ["--sentinel"], "cluster": ["--cluster"]}
 

@@ -10,7 +10,7 @@ import sys
 import unittest
 
 import yaml
-from manual import page
+from support.manual import page
 
 
 def families_of(*command: str) -> dict[str, str]:

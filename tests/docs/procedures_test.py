@@ -19,11 +19,9 @@ import unittest
 from collections.abc import Callable
 from pathlib import Path
 
-from manual import Server, blocks_of
-
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
-from live import ask, wait_until
-from sandboxes import run_sandbox
+from support.live import ask, wait_until
+from support.manual import Server, blocks_of
+from support.sandboxes import run_sandbox
 
 SANDBOXES = {"standalone": [], "sentinel": ["--sentinel"], "cluster": ["--cluster"]}
 if len(sys.argv) < 3 or sys.argv[2] not in SANDBOXES:

@@ -10,16 +10,13 @@ import shlex
 import shutil
 import signal
 import subprocess
-import sys
 import tempfile
 import unittest
 from pathlib import Path
 
-from manual import DOCS, blocks_of
-
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
-from live import free_port, wait_until
-from signals import send_signal
+from support.live import free_port, wait_until
+from support.manual import DOCS, blocks_of
+from support.signals import send_signal
 
 STEPS = {int(heading[0]): blocks for heading, blocks in blocks_of("production.md").items()}
 

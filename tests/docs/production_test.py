@@ -12,11 +12,9 @@ import sys
 import unittest
 from pathlib import Path
 
-from manual import blocks_of, page, probe_command, rules_of
 from production_site import STEPS, Site
-
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
-from live import wait_until
+from support.live import wait_until
+from support.manual import blocks_of, page, probe_command, rules_of
 
 if len(sys.argv) < 2:
     sys.exit(__doc__)

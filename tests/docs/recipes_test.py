@@ -15,7 +15,7 @@ import unittest
 from pathlib import Path
 
 import yaml
-from manual import DOCS, PATIENCE, Server, ask, blocks_of, page
+from support.manual import DOCS, PATIENCE, Server, ask, blocks_of, page
 
 if len(sys.argv) < 2:
     sys.exit(__doc__)

@@ -13,12 +13,10 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
 from pathlib import Path
 
-from manual import PATIENCE, Server, blocks_of, page
-
-# isort: split
-from front import front, relay
-from live import ask, wait_until
-from sandboxes import run_sandbox
+from support.front import front, relay
+from support.live import ask, wait_until
+from support.manual import PATIENCE, Server, blocks_of, page
+from support.sandboxes import run_sandbox
 
 TOOL = Path(sys.argv[1]).resolve()
 BLOCKS = blocks_of("your-redis.md")

@@ -20,12 +20,11 @@ from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-sys.path += [str(Path(__file__).resolve().parents[1] / name) for name in ("support", "docs")]
-from dated_certificates import DAY, issue, tls_master
-from live import ask, free_port, wait_until
-from manual import DOCS, probe_command
-from sandboxes import SandboxServer, run_sandbox
-from signals import send_signal
+from support.dated_certificates import DAY, issue, tls_master
+from support.live import ask, free_port, wait_until
+from support.manual import DOCS, probe_command
+from support.sandboxes import SandboxServer, run_sandbox
+from support.signals import send_signal
 
 HERE, BUILD = Path(__file__).resolve().parent, Path(sys.argv[1]).resolve()
 DIRECT = urllib.request.build_opener(urllib.request.ProxyHandler({}))

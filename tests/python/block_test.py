@@ -14,8 +14,8 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 import redlock_native as r
 from entries import WAYS, Service, Wrapper, in_generator, plain_with
-from live import ask, wait_until
 from rig import PATIENCE, PATIENT, is_free, is_refused, run, sandbox
+from support.live import ask, wait_until
 
 AT_MARGIN = {"ttl": 60, "stop_margin": 59, "renew_every": 0}
 

@@ -11,8 +11,8 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 import redlock_native as r
-from live import wait_until
 from rig import PATIENT, is_free, is_refused, run, sandbox
+from support.live import wait_until
 
 
 class TestADroppedLease:

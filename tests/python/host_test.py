@@ -5,8 +5,8 @@ import sys
 import textwrap
 
 import pytest
-from live import wait_until
 from rig import PATCH, PATIENCE, run, running
+from support.live import wait_until
 
 
 class TestTheThread:

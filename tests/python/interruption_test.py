@@ -14,9 +14,9 @@ from inspect import CO_COROUTINE
 
 import pytest
 import uvloop
-from live import wait_until
 from redlock_native import LockLost, LockManager
 from rig import PATIENCE, PATIENT, program, run, running
+from support.live import wait_until
 
 
 class Interrupt(KeyboardInterrupt):

@@ -9,8 +9,8 @@ from datetime import timedelta
 
 import pytest
 import redlock_native as r
-from live import ask, wait_until
 from rig import PATIENCE, delayed, is_refused, running, sandbox
+from support.live import ask, wait_until
 
 
 def test_a_block_holds_the_lock_until_it_ends(locks, rival, name):

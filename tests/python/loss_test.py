@@ -8,8 +8,8 @@ import threading
 
 import pytest
 import redlock_native as r
-from live import wait_until
 from rig import PATIENCE, program, running
+from support.live import wait_until
 
 
 def lose(lease, name, servers):

@@ -10,9 +10,9 @@ import types
 import celery
 import pytest
 import redlock_native
-from certificates import certify
-from live import ask, free_port
 from rig import PATIENCE, ROOT, is_refused, run, running, sandbox
+from support.certificates import certify
+from support.live import ask, free_port
 
 BLOCKS = re.findall(r"```python\n(.*?)```", (ROOT / "docs/python.md").read_text(), re.S)
 EXAMPLES = [text for text in BLOCKS if "celery" not in text]  # Celery has no type annotations.

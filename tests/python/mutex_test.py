@@ -8,8 +8,8 @@ from datetime import timedelta
 
 import pytest
 import redlock_native as r
-from live import wait_until
 from rig import PATCH, PATIENCE, PATIENT, is_free, is_refused, run, sandbox
+from support.live import wait_until
 
 
 @pytest.fixture

@@ -7,9 +7,9 @@ import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from certificates import certify
-from live import free_port, wait_until
 from rig import PATCH, PATIENCE, program, run, running
+from support.certificates import certify
+from support.live import free_port, wait_until
 
 
 class TestFork:

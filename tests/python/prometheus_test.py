@@ -6,13 +6,13 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
-from live import ask, wait_until
 from prometheus_client import CollectorRegistry, generate_latest
 from prometheus_client.multiprocess import MultiProcessCollector
 from prometheus_client.parser import text_string_to_metric_families
 from redlock_native import LockManager
 from redlock_native.prometheus import export
 from rig import PATCH, PATIENT, Sandbox, program, run, running
+from support.live import ask, wait_until
 
 EXPORTING = """
 from redlock_native.prometheus import export

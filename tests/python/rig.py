@@ -11,9 +11,9 @@ import time
 from pathlib import Path
 
 import redlock_native
-from live import ask, wait_until
-from sandboxes import SandboxServer, run_sandbox
-from signals import send_signal
+from support.live import ask, wait_until
+from support.sandboxes import SandboxServer, run_sandbox
+from support.signals import send_signal
 
 ROOT = Path(__file__).resolve().parents[2]
 PATIENCE = 60  # seconds; only a failing test waits so long

@@ -10,8 +10,8 @@ from unittest import mock
 import pytest
 import redlock_native as r
 from entries import Service, Wrapper, in_generator
-from live import wait_until
 from rig import is_free, is_refused
+from support.live import wait_until
 
 NO_ERROR = None, None, None
 OVERLAPPING = pytest.mark.parametrize("kind", [{"permits": 4}, {"shared": True}], ids=str)

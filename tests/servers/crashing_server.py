@@ -9,8 +9,8 @@ import tempfile
 from pathlib import Path
 from typing import Any, BinaryIO
 
-from live import wait_until
-from signals import send_signal
+from support.live import wait_until
+from support.signals import send_signal
 
 PROGRAM = os.environ.get("REDLOCK_TEST_SERVER", "redis-server")
 

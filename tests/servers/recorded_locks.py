@@ -8,8 +8,8 @@ from contextlib import ExitStack, suppress
 from dataclasses import dataclass
 
 from crashing_server import Server, encode, read_value, uri_of
-from front import front
-from live import wait_until
+from support.front import front
+from support.live import wait_until
 
 LOCK_TYPES = {
     "plain": [],

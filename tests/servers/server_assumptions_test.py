@@ -12,12 +12,10 @@ import subprocess
 import sys
 import time
 import unittest
-from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 from crashing_server import Connection, Server, uri_of
-from live import wait_until
 from recorded_locks import record_locks
+from support.live import wait_until
 
 if len(sys.argv) < 3:
     sys.exit(__doc__)

@@ -6,8 +6,8 @@ from concurrent.futures import Future, ThreadPoolExecutor
 from dataclasses import dataclass, field, replace
 from uuid import UUID, uuid4
 
-from live import wait_until
 from stores import Store, private_nodes
+from support.live import wait_until
 from trap import Trap
 
 NEWEST_FENCE = 9

@@ -19,8 +19,8 @@ import django.db
 import pymysql
 import sqlalchemy
 from bank import Client, Order
-from manual import DOCS, PATIENCE, page
 from stores import HOST, ObjectStore, RedisStore, SqlStore, Store
+from support.manual import DOCS, PATIENCE, page
 
 EXAMPLES = DOCS / "examples/data"
 BUILD = DOCS.parent / "build/release"

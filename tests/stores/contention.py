@@ -9,8 +9,8 @@ import psycopg
 import redlock_native
 from bank import Order, expect
 from page_sql import WRITE_ONE, attempt
-from sandboxes import run_sandbox
 from stores import postgresql
+from support.sandboxes import run_sandbox
 
 WORKERS, SECONDS, FUNDS = 16, 10, 10**9
 

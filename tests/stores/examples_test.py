@@ -18,10 +18,10 @@ import schedules
 from bank import Bank, Client, Damage, Order
 from clients import EXAMPLES, output_of
 from django.test import override_settings
-from live import wait_until
-from manual import Server, page
-from sandboxes import run_sandbox
 from stores import Store, mariadb, mysql, postgresql, private_nodes, redis, seaweedfs
+from support.live import wait_until
+from support.manual import Server, page
+from support.sandboxes import run_sandbox
 from trap import Trap
 
 Edit = tuple[str, str, str]  # a file, a text that it has once, and the replacement

@@ -12,11 +12,11 @@ import redis_lock
 import redis_lock.django_cache
 import redlock_native
 from clients import set_up_django
-from live import wait_until
-from manual import PATIENCE, blocks_of, page
 from redis import Redis
 from redis.lock import Lock
-from sandboxes import run_sandbox
+from support.live import wait_until
+from support.manual import PATIENCE, blocks_of, page
+from support.sandboxes import run_sandbox
 
 OldLock = Lock | redis_lock.Lock
 

@@ -11,10 +11,10 @@ from dataclasses import replace
 
 import clients
 from bank import Bank, Order
-from live import wait_until
-from manual import PATIENCE
-from sandboxes import run_sandbox
 from stores import postgresql, private_nodes
+from support.live import wait_until
+from support.manual import PATIENCE
+from support.sandboxes import run_sandbox
 
 PROGRAM = clients.BUILD / "bin/example_transfer"
 

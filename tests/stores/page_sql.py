@@ -7,8 +7,8 @@ from collections.abc import Callable, Sequence
 import psycopg
 import pymysql
 from bank import Client, Order
-from manual import page
 from stores import Connection, SqlStore
+from support.manual import page
 
 
 def statements_of(name: str, title: str) -> list[str]:

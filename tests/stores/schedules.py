@@ -4,8 +4,8 @@ from collections.abc import Callable
 from functools import partial
 
 from bank import Bank, Client, Order, expect
-from live import wait_until
 from stores import Store
+from support.live import wait_until
 
 
 def overlap(first_fence: int, second_fence: int, bank: Bank) -> None:

@@ -17,8 +17,6 @@ import pymysql
 import schedules
 from bank import Bank, Damage, Order
 from clients import output_of
-from live import wait_until
-from manual import blocks_of, page
 from page_sql import (
     CLAIM,
     MARIADB_TIMEOUT,
@@ -34,6 +32,8 @@ from page_sql import (
     write,
 )
 from stores import Connection, SqlStore, mariadb, mysql, postgresql, private_nodes
+from support.live import wait_until
+from support.manual import blocks_of, page
 
 FENCE_ALONE = changed(WRITE_BOTH, r", version = version \+ 1| AND version = :version", "")
 ADD_COLUMNS, *LEADER = statements_of("fencing.md", "A second lock")

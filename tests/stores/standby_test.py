@@ -10,9 +10,9 @@ from unittest import mock
 
 import clients
 from bank import Client, Order
-from live import wait_until
 from page_sql import REPORT, WRITE_TWO, client_of, statements_of
 from stores import postgresql, private_nodes, run_postgresql, start_postgresql
+from support.live import wait_until
 
 PRIMARY, STANDBY = 5433, 5434
 WAITING = "SELECT pid FROM pg_stat_activity WHERE wait_event = 'SyncRep'"

@@ -21,9 +21,9 @@ import boto3
 import psycopg
 import pymysql
 from botocore.client import BaseClient
-from live import wait_until
-from manual import DOCS, PATIENCE, page
 from redis import Redis
+from support.live import wait_until
+from support.manual import DOCS, PATIENCE, page
 
 HOST = "127.0.0.1"
 Connection = psycopg.Connection | pymysql.Connection

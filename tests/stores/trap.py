@@ -6,8 +6,8 @@ import select
 import socket
 import threading
 
-from manual import PATIENCE
 from stores import HOST
+from support.manual import PATIENCE
 
 
 def _whole_request(client: socket.socket, data: bytes) -> bytes:

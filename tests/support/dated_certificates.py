@@ -7,7 +7,7 @@ import time
 from collections.abc import Iterator
 from pathlib import Path
 
-from live import ask, free_port, wait_until
+from support.live import ask, free_port, wait_until
 
 DAY = 86400
 _SETTINGS = """[ca]

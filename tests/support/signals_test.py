@@ -6,7 +6,7 @@ import subprocess
 import unittest
 from pathlib import Path
 
-from signals import own_parent_of, send_signal
+from support.signals import own_parent_of, send_signal
 
 FUNCTIONS = Path(__file__).resolve().parents[2] / "tools/signals.sh"
 

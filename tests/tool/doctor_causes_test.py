@@ -21,10 +21,9 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from unittest import mock
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
-from certificates import certify
-from front import front, relay
-from live import ask, free_port, wait_until
+from support.certificates import certify
+from support.front import front, relay
+from support.live import ask, free_port, wait_until
 
 REDLOCK = str(Path(sys.argv.pop(1)).resolve())
 PATIENCE = 60  # seconds; only a failing test waits so long

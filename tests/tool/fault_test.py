@@ -16,10 +16,9 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
-from live import ask, wait_until
-from sandboxes import SandboxServer, run_sandbox
-from signals import send_signal
+from support.live import ask, wait_until
+from support.sandboxes import SandboxServer, run_sandbox
+from support.signals import send_signal
 
 TOOL = Path(sys.argv[1]).resolve()
 PATIENCE = 60

@@ -12,8 +12,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
-from certificates import certify
+from support.certificates import certify
 
 REDLOCK = sys.argv.pop(1)
 NODES = "--node=rediss+sentinel://127.0.0.1:1/g,rediss://127.0.0.1:2"

@@ -16,13 +16,12 @@ import time
 import unittest
 from pathlib import Path
 
-sys.path += [str(Path(__file__).resolve().parents[1] / name) for name in ("support", "docs")]
-from dated_certificates import DAY, issue, tls_master
-from front import front
-from live import ask, wait_until
-from manual import Server, blocks_of, rules_of, words_of
-from sandboxes import run_sandbox
-from signals import send_signal
+from support.dated_certificates import DAY, issue, tls_master
+from support.front import front
+from support.live import ask, wait_until
+from support.manual import Server, blocks_of, rules_of, words_of
+from support.sandboxes import run_sandbox
+from support.signals import send_signal
 
 TOOL = Path(sys.argv[1]).resolve()
 PATIENT = ("--node-timeout=10s", "--connect-timeout=10s")

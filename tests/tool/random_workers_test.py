@@ -10,10 +10,8 @@ import sys
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 from itertools import pairwise
-from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
-from sandboxes import run_sandbox
+from support.sandboxes import run_sandbox
 
 TOOL, WORKER = sys.argv[1:3]
 SECONDS = 90

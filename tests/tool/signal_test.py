@@ -21,8 +21,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import TypeVar
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
-from signals import own_parent_of, send_signal
+from support.signals import own_parent_of, send_signal
 
 T = TypeVar("T")
 SIGNALS = shlex.quote(str(Path(__file__).resolve().parents[2] / "tools/signals.sh"))

@@ -14,9 +14,8 @@ import unittest
 from collections.abc import Sequence
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
-from certificates import certify
-from live import free_port
+from support.certificates import certify
+from support.live import free_port
 
 REDLOCK = str(Path(sys.argv.pop(1)).resolve())
 PATIENCE = 60  # seconds; only a failing test waits so long

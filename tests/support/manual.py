@@ -2,13 +2,11 @@
 
 import re
 import shlex
-import sys
 import textwrap
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
-from live import ask
-from sandboxes import SandboxServer
+from support.live import ask
+from support.sandboxes import SandboxServer
 
 DOCS = Path(__file__).resolve().parents[2] / "docs"
 PATIENCE = 100  # seconds that one step may take
