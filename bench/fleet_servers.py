@@ -2,9 +2,7 @@
 
 import contextlib
 import os
-import socket
 import subprocess
-import sys
 import tempfile
 import threading
 import time
@@ -12,8 +10,9 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 from signal import SIGCONT, SIGSTOP
 
-from servers import SLOTS, running
-from support.live import ask, cluster_settings, free_port, wait_until
+from servers import SLOTS
+from support.launcher import ServerProcess, reserved_port
+from support.live import ask, cluster_settings, wait_until
 
 TOPOLOGIES = ("standalone", "sentinel", "cluster")
 # A server with a share of a core gets that share of each period, as under a container's limit.
@@ -39,8 +38,8 @@ class Server:
         self, stack: contextlib.ExitStack, keys: Path | None, more: Sequence[str] = ()
     ) -> None:
         work = stack.enter_context(tempfile.TemporaryDirectory())
-        self.plain_port = free_port()
-        self.port = free_port() if keys else self.plain_port
+        self.plain_port = stack.enter_context(reserved_port())
+        self.port = stack.enter_context(reserved_port()) if keys else self.plain_port
         lines = ["bind 127.0.0.1", f"port {self.plain_port}", f"dir {work}", "logfile /dev/null"]
         if keys:
             lines += [f"tls-port {self.port}", "tls-auth-clients no", f"tls-key-file {keys}/key"]
@@ -56,13 +55,8 @@ class Server:
         self._start()
 
     def _start(self) -> None:
-        self._process = self._stack.enter_context(running(self._command))
-        while self._process.poll() is None:
-            with socket.socket() as probe:
-                if probe.connect_ex(("127.0.0.1", self.port)) == 0:
-                    return
-            time.sleep(0.005)
-        sys.exit("fleet: redis-server did not start")
+        ports = [self.plain_port, self.port]
+        self._process = self._stack.enter_context(ServerProcess(self._command, ports))
 
     def pause(self, seconds: float) -> None:
         with self._turn:
@@ -107,7 +101,7 @@ class Server:
 
 
 def start_cluster(stack: contextlib.ExitStack, keys: Path | None) -> Server:
-    buses = [free_port() for _ in range(3)]
+    buses = [stack.enter_context(reserved_port()) for _ in range(3)]
     shards = [Server(stack, keys, [*cluster_settings(), f"cluster-port {bus}"]) for bus in buses]
     for i, shard in enumerate(shards):
         slots = SLOTS * i // 3, SLOTS * (i + 1) // 3 - 1

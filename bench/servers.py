@@ -9,7 +9,8 @@ import time
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
-from support.live import ask, cluster_settings, free_port
+from support.launcher import reserved_port, run_server
+from support.live import ask, cluster_settings
 
 SLOTS = 16384
 
@@ -18,7 +19,7 @@ class Master(NamedTuple):
     uri: str
     control: socket.socket  # a connection for the caller's own commands
     port: int
-    process: subprocess.Popen[str]
+    process: subprocess.Popen[bytes]
 
 
 @contextlib.contextmanager
@@ -37,21 +38,12 @@ def start_master(
     """The master ends with `stack`. `prefix` is a program that runs it."""
     work = stack.enter_context(tempfile.TemporaryDirectory())
     control = stack.enter_context(socket.socket(socket.AF_UNIX))
-    deadline = time.monotonic() + 120
-    # A server exits if another process has taken its port. It opens the Unix socket after the port.
-    for _ in range(3):
-        port = free_port()
-        command = [*prefix, "redis-server", "--bind", "127.0.0.1", "--port", str(port), "--hz", "1"]
-        command += ["--unixsocket", f"{work}/socket", "--dir", work, "--save", ""]
-        if in_cluster:
-            for line in (*cluster_settings(), f"cluster-port {free_port()}"):
-                command += f"--{line}".split()
-        server = stack.enter_context(running([*command, "--logfile", "/dev/null"]))
-        while server.poll() is None and time.monotonic() < deadline:
-            if control.connect_ex(f"{work}/socket") == 0:
-                return Master(f"redis://127.0.0.1:{port}?restart_guard=0", control, port, server)
-            time.sleep(0.02)
-    sys.exit("redis-server did not start")
+    lines = ["hz 1", f"unixsocket {work}/socket", "logfile /dev/null"]
+    if in_cluster:
+        lines += [*cluster_settings(), f"cluster-port {stack.enter_context(reserved_port())}"]
+    port, server = stack.enter_context(run_server("\n".join(lines), prefix=prefix))
+    server.wait_until(lambda: control.connect_ex(f"{work}/socket") == 0, "its Unix socket is open")
+    return Master(f"redis://127.0.0.1:{port}?restart_guard=0", control, port, server)
 
 
 def order(master: Master, command: str) -> None:

@@ -6,16 +6,15 @@ import shutil
 import signal
 import socket
 import struct
-import subprocess
 import tempfile
 from contextlib import ExitStack
 from pathlib import Path
 
+from support.launcher import TEST_SERVER, ServerProcess
 from support.live import ask, wait_until
 from support.sandboxes import SandboxServer, run_sandbox
 from support.signals import send_signal
 
-SERVER = os.environ.get("REDLOCK_TEST_SERVER", "redis-server")
 USER = "locker on >secret ~* &* +@all"
 
 
@@ -60,12 +59,9 @@ class Server(SandboxServer):
     def start(self, settings: str = "") -> None:
         if not self.is_sentinel:
             self.configuration.write_text(f"{self.settings}user {USER}\n{settings}\n")
-        process = self.cleanup.enter_context(subprocess.Popen(
-            [SERVER, self.configuration, *["--sentinel"] * self.is_sentinel],
-            env=self.environment, stdout=subprocess.DEVNULL))
-        self.cleanup.callback(process.kill)
-        self.pid = process.pid
-        wait_until(self.listens, "the server listens")
+        command = [TEST_SERVER, self.configuration, *["--sentinel"] * self.is_sentinel]
+        self.pid = self.cleanup.enter_context(
+            ServerProcess(command, [self.port], env=self.environment)).pid
 
     def compact(self) -> None:
         """Afterwards, loading its data needs no SET."""
@@ -80,7 +76,7 @@ class Deployment:
         self.shim = shim
         # The sandbox takes the first redis-server in PATH.
         programs = cleanup.enter_context(tempfile.TemporaryDirectory())
-        Path(programs, "redis-server").symlink_to(Path(shutil.which(SERVER)).absolute())
+        Path(programs, "redis-server").symlink_to(Path(shutil.which(TEST_SERVER)).absolute())
         nodes, self.directory = cleanup.enter_context(run_sandbox(
             tool, *shape, environment=os.environ | {"PATH": f"{programs}:{os.environ['PATH']}"}))
         self.nodes = self.first_nodes = nodes.replace("://", "://locker:secret@")

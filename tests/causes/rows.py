@@ -6,9 +6,10 @@ import subprocess
 from collections.abc import Callable
 from dataclasses import dataclass
 
-from deployment import SERVER, USER, Deployment, Skip
+from deployment import USER, Deployment, Skip
 from support.certificates import certify
 from support.front import answer_in_http, front, relay
+from support.launcher import TEST_SERVER
 from support.signals import send_signal
 
 Step = Callable[[Deployment], object]
@@ -21,7 +22,7 @@ WAIT = "wait|$"  # A guard needs no advice.
 RESTARTING = "Connection refused|LOADING|before any answer"
 OTHER_ADDRESS = "192.0.2.1"  # exists only in the network namespace of a row
 VERSION = tuple(map(int, re.search(
-    r"v=(\d+)\.(\d+)", subprocess.check_output([SERVER, "--version"], text=True)).groups()))
+    r"v=(\d+)\.(\d+)", subprocess.check_output([TEST_SERVER, "--version"], text=True)).groups()))
 
 
 @dataclass

@@ -9,7 +9,6 @@ import json
 import os
 import re
 import select
-import socket
 import subprocess
 import sys
 import tempfile
@@ -18,11 +17,11 @@ from dataclasses import dataclass
 from pathlib import Path
 
 import yaml
+from support.launcher import TEST_SERVER, ServerProcess, reserved_port
 from support.live import wait_until
 from support.manual import blocks_of
 
 DEPLOY = Path(__file__).resolve().parents[2] / "docs/deploy"
-SERVER = os.environ.get("REDLOCK_TEST_SERVER", "redis-server")
 PORT = "6379"  # inside a container
 PASSWORD = "the value of the Secret"
 PATIENCE = 30  # seconds that one step may take
@@ -94,13 +93,8 @@ class Master:
         self.container = container
         self.environment = {"PATH": os.environ["PATH"]} | container.environment
         self.directory = Path(test.enterContext(tempfile.TemporaryDirectory()))
-        # This socket never listens. It keeps other tests off the port while the server is down.
-        reservation = test.enterContext(socket.socket())
-        reservation.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-        reservation.bind(("127.0.0.1", 0))
-        self.port = str(reservation.getsockname()[1])
-        self.process: subprocess.Popen[bytes] | None = None
-        test.addCleanup(self.kill)
+        self.port = str(test.enterContext(reserved_port()))
+        self.test = test
 
     def start(self, *extra_arguments: str) -> None:
         program, *arguments = self.container.command
@@ -109,15 +103,14 @@ class Master:
         assert arguments[arguments.index("--dir") + 1] == self.container.volume_path
         local = {PORT: self.port, self.container.volume_path: str(self.directory)}
         arguments = [local.get(word, word) for word in arguments]
-        self.process = subprocess.Popen(
-            [SERVER, *arguments, "--bind", "127.0.0.1", *extra_arguments],
-            env=self.environment, stdout=subprocess.DEVNULL,
-        )
+        self.process = self.test.enterContext(ServerProcess(
+            [TEST_SERVER, *arguments, "--bind", "127.0.0.1", *extra_arguments], [int(self.port)],
+            env=self.environment,
+        ))
 
     def kill(self) -> None:
-        if self.process:
-            self.process.kill()
-            self.process.wait()
+        self.process.kill()
+        self.process.wait()
 
     def stop(self) -> None:
         self.process.terminate()

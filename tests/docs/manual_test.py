@@ -15,9 +15,11 @@ import sys
 import tempfile
 import time
 import unittest
+from contextlib import ExitStack
 from pathlib import Path
 
 import yaml
+from support.launcher import ServerProcess
 from support.live import ask, wait_until
 from support.manual import PATIENCE, Server, blocks_of, page, rules_of, words_of
 
@@ -164,8 +166,7 @@ class TheManual(unittest.TestCase):
         ) as procedure:
             for number, server in enumerate(SERVERS, 1):
                 wait_until((self.scratch / f"restarts/{number}").exists, "the server has stopped")
-                command = ["redis-server", server.configuration]
-                RESTARTED.append(subprocess.Popen(command, stdout=subprocess.DEVNULL))
+                RESTARTED.enter_context(ServerProcess(["redis-server", server.configuration]))
         self.assertEqual((procedure.returncode, holder.poll()), (0, None))
         self.assertEqual(self.denials(), [])
 
@@ -297,10 +298,5 @@ for each in SENTINELS:
 for each in SERVERS if TOPOLOGY == "cluster" else []:
     each.order("CONFIG", "SET", "cluster-node-timeout", "60000")
 
-RESTARTED = []  # the sandbox stops only the servers that it has started
-try:
+with ExitStack() as RESTARTED:  # the sandbox stops only the servers that it has started
     unittest.main(argv=[sys.argv[0], *sys.argv[3:]])
-finally:
-    for each in RESTARTED:
-        each.kill()
-        each.wait()

@@ -19,6 +19,7 @@ import unittest
 from collections.abc import Callable
 from pathlib import Path
 
+from support.launcher import ServerProcess
 from support.live import ask, wait_until
 from support.manual import Server, blocks_of
 from support.sandboxes import run_sandbox
@@ -97,8 +98,9 @@ class TheProcedure(unittest.TestCase):
         offset = server.directory / "offset"
         offset.write_bytes(struct.pack("q", seconds_ahead * 10**9))
         clock = {"LD_PRELOAD": str(CLOCK_SHIM), "REDLOCK_CLOCK_OFFSET": str(offset)}
-        self.spawn("redis-server", server.configuration, stdout=subprocess.DEVNULL,
-                   env=os.environ | (clock if seconds_ahead else {}))
+        # The procedure's own gate must wait for the server, so this names no port.
+        self.enterContext(ServerProcess(["redis-server", server.configuration],
+                                        env=os.environ | (clock if seconds_ahead else {})))
 
     def says(self, server: Server, *command: str) -> str:
         return ask(server.port, *command, check=False)

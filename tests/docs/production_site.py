@@ -14,7 +14,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from support.live import free_port, wait_until
+from support.launcher import ServerProcess, reserved_port
 from support.manual import DOCS, blocks_of
 from support.signals import send_signal
 
@@ -45,10 +45,10 @@ STAND_INS = {
 class Master:
     """One machine of the page. A directory stands for root's home, and has the machine's paths."""
 
-    def __init__(self, name: str, home: Path) -> None:
-        self.name, self.home, self.port = name, home, free_port()
+    def __init__(self, name: str, home: Path, port: int) -> None:
+        self.name, self.home, self.port = name, home, port
         self.etc = home / "etc/redis"
-        self.process: subprocess.Popen[bytes] | None = None
+        self.process: ServerProcess | None = None
         self.install_debian()
 
     def install_debian(self) -> None:
@@ -66,14 +66,15 @@ class Master:
         settings = re.sub(r"(?m)^(\S*port) 6379$", rf"\1 {self.port}", settings)
         # The last `bind` counts, so the server listens on loopback whatever the file says.
         (self.home / "settings").write_text(settings + "bind 127.0.0.1\n")
-        self.process = subprocess.Popen(["redis-server", self.home / "settings"])
-        wait_until(lambda: (self.home / "run/redis/redis-server.pid").exists()
-                   or self.process.poll() is not None, f"{self.name} has started")
+        self.process = ServerProcess(["redis-server", self.home / "settings"], [self.port])
+        self.process.wait_until((self.home / "run/redis/redis-server.pid").exists,
+                                f"{self.name} has started")
 
     def stop(self) -> None:
         if self.process:
-            self.process.terminate()
-            self.process.wait()
+            with self.process:
+                self.process.terminate()
+                self.process.wait()
 
 
 class Site(unittest.TestCase):
@@ -85,7 +86,8 @@ class Site(unittest.TestCase):
     def setUpClass(cls) -> None:
         cls.root = root = Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
         cls.work = root / "locks"
-        cls.masters = [Master(f"redis-{n}", root / f"redis-{n}") for n in (1, 2, 3)]
+        cls.masters = [Master(name, root / name, cls.enterClassContext(reserved_port()))
+                       for name in ("redis-1", "redis-2", "redis-3")]
         cls.environment = os.environ | {"PATH": f"{root}:{cls.programs}:{os.environ['PATH']}",
                                         "SSL_CERT_FILE": str(root / "trusted"), "HOME": str(root)}
         cls.environment.pop("REDLOCK_NODES", None)

@@ -4,11 +4,13 @@ import asyncio
 import ctypes
 import logging
 import subprocess
+import tempfile
 import threading
 
 import pytest
 import redlock_native as r
 from rig import PATIENCE, program, running
+from support.launcher import run_server
 from support.live import wait_until
 
 
@@ -121,23 +123,18 @@ class TestEvents:
                 block.__exit__(None, None, None)
         assert "release is unconfirmed" in caplog.text
 
-    def test_a_program_without_logging_sees_why_it_waits(self, name):
+    def test_a_program_without_logging_sees_why_it_waits(self, name, monkeypatch):
         command = program("""
-            import subprocess, tempfile
-            with tempfile.TemporaryDirectory() as work:
-                command = ["redis-server", "--port", "0", "--unixsocket", f"{work}/socket"]
-                server = subprocess.Popen(command, cwd=work, stdout=subprocess.DEVNULL)
-                try:
-                    locks = r.LockManager(f"unix:{work}/socket", **PATIENT)
-                    threading.Thread(target=locks.lock(NAME).acquire, daemon=True).start()
-                    sys.stdin.read()
-                finally:
-                    server.kill()
+            locks = r.LockManager(**PATIENT)
+            threading.Thread(target=locks.lock(NAME).acquire, daemon=True).start()
+            sys.stdin.read()
             """, name)
-        with running(command, stdin=subprocess.PIPE, stderr=subprocess.STDOUT) as child:
-            assert any("no vote for another" in line for line in child.stdout)
-            child.stdin.close()
-            assert child.wait(PATIENCE) == 0
+        with tempfile.TemporaryDirectory() as work, run_server(f"unixsocket {work}/socket"):
+            monkeypatch.setenv("REDLOCK_NODES", f"unix:{work}/socket")
+            with running(command, stdin=subprocess.PIPE, stderr=subprocess.STDOUT) as child:
+                assert any("no vote for another" in line for line in child.stdout)
+                child.stdin.close()
+                assert child.wait(PATIENCE) == 0
 
     def test_a_blocked_handler_delays_no_lock_and_its_losses_are_counted(self, locks, name, caplog):
         async def pairs(i):

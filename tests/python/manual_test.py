@@ -12,7 +12,8 @@ import pytest
 import redlock_native
 from rig import PATIENCE, ROOT, is_refused, run, running, sandbox
 from support.certificates import certify
-from support.live import ask, free_port
+from support.launcher import reserved_port, run_server, tls_only
+from support.live import ask
 
 BLOCKS = re.findall(r"```python\n(.*?)```", (ROOT / "docs/python.md").read_text(), re.S)
 EXAMPLES = [text for text in BLOCKS if "celery" not in text]  # Celery has no type annotations.
@@ -79,7 +80,7 @@ def test_its_periodic_job_runs_once_but_again_after_a_failure(locks, rival, name
     for manager in (locks, rival, locks):
         run_on(manager, reports.append)
     assert reports == ["writing the report"]
-    with redlock_native.LockManager(f"127.0.0.1:{free_port()}") as cut_off:
+    with reserved_port() as port, redlock_native.LockManager(f"127.0.0.1:{port}") as cut_off:
         with pytest.raises(redlock_native.NoQuorum):
             run_on(cut_off, reports.append)
 
@@ -119,20 +120,19 @@ def test_its_decorated_celery_task_takes_the_lock(locks, rival):
 
 def test_its_manager_with_tls_logs_in_and_reports_a_wrong_password(tmp_path):
     ca, client = tmp_path / "ca.pem", tmp_path / "client.pem"
-    key = certify(ca, alternatives=["IP:127.0.0.1"])
+    certify(ca, alternatives=["IP:127.0.0.1"])
     certify(client, "/CN=client").rename(tmp_path / "client.key")
-    ports = [free_port() for _ in range(3)]
+    ports = []
     code = example("def connect").replace("/etc/redlock", str(tmp_path))
     code = code.replace("redis-{n}.internal:6380", "127.0.0.1:{ports[n - 1]}")
     names = {"redlock_native": redlock_native, "ports": ports}
     exec(code.replace('[n - 1]}"', '[n - 1]}?restart_guard=0"'), names)
     with contextlib.ExitStack() as servers:
-        for port in ports:
-            command = f"""redis-server --port 0 --tls-port {port} --bind 127.0.0.1
-                --tls-cert-file {ca} --tls-key-file {key} --tls-ca-cert-file {client}
-                --user default off --user locker on >secret ~* &* +@all"""
-            server = servers.enter_context(running(command.split(), cwd=tmp_path))
-            assert any("Ready to accept" in line for line in server.stdout)
+        settings = f"""{tls_only(ca)}tls-auth-clients yes
+            tls-ca-cert-file {client}
+            user default off
+            user locker on >secret ~* &* +@all"""
+        ports += [servers.enter_context(run_server(settings))[0] for _ in range(3)]
         (tmp_path / "password").write_text("secret\n")
         with names["connect"]() as manager, manager.lock("a", wait=PATIENCE) as lease:
             assert lease.held

@@ -9,6 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 from rig import PATCH, PATIENCE, program, run, running
 from support.certificates import certify
+from support.launcher import run_server, tls_only
 from support.live import free_port, wait_until
 
 
@@ -279,14 +280,10 @@ class TestExit:
 
 @pytest.mark.parametrize("before", ["import ssl, uvloop, redis", ""], ids=["first", "last"])
 def test_it_works_over_tls_beside_ssl_uvloop_and_hiredis(name, tmp_path, monkeypatch, before):
-    certificate, port = tmp_path / "certificate", free_port()
-    key = certify(certificate, alternatives=["IP:127.0.0.1"])
-    monkeypatch.setenv("REDLOCK_NODES", f"rediss://127.0.0.1:{port}?restart_guard=0")
+    certify(certificate := tmp_path / "certificate", alternatives=["IP:127.0.0.1"])
     monkeypatch.setenv("SSL_CERT_FILE", str(certificate))  # stands in for the system's trust store
-    command = ["redis-server", "--port", "0", "--tls-port", str(port), "--bind", "127.0.0.1"]
-    command += ["--tls-cert-file", certificate, "--tls-key-file", key, "--tls-auth-clients", "no"]
-    with running([*command, "--save", ""], cwd=tmp_path) as server:
-        assert any("Ready to accept" in line for line in server.stdout)
+    with run_server(tls_only(certificate)) as (port, _):
+        monkeypatch.setenv("REDLOCK_NODES", f"rediss://127.0.0.1:{port}?restart_guard=0")
         run(f"""
             locks = r.LockManager()
             import hiredis, redis.asyncio, redis.utils, uvloop

@@ -4,15 +4,12 @@ import contextlib
 import os
 import signal
 import socket
-import subprocess
 import tempfile
 from pathlib import Path
 from typing import Any, BinaryIO
 
-from support.live import wait_until
+from support.launcher import TEST_SERVER, ServerProcess, reserved_port
 from support.signals import send_signal
-
-PROGRAM = os.environ.get("REDLOCK_TEST_SERVER", "redis-server")
 
 
 class ServerError(Exception):
@@ -66,24 +63,20 @@ class Server(contextlib.ExitStack):
         super().__init__()
         self.shim = shim
         self.directory = Path(self.enter_context(tempfile.TemporaryDirectory()))
-        reservation = self.enter_context(socket.socket())
-        reservation.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-        reservation.bind(("127.0.0.1", 0))
-        self.port: int = reservation.getsockname()[1]
+        self.port: int = self.enter_context(reserved_port())
         (self.directory / "server.conf").write_text(
-            f"port {self.port}\nbind 127.0.0.1\nlogfile log\nsave ''\nappendonly yes\n"
+            f"port {self.port}\nbind 127.0.0.1\nsave ''\nappendonly yes\n"
             f"appendfsync always\nuser locker on >secret ~* &* +@all\n{setting}\n")
 
     def start(self) -> Connection:
-        self.process = subprocess.Popen(
-            [PROGRAM, "./server.conf"], cwd=self.directory, start_new_session=True,
-            env=os.environ | {"LD_PRELOAD": self.shim})
+        self.process = self.enter_context(ServerProcess(
+            [TEST_SERVER, "./server.conf"], [self.port], cwd=self.directory, start_new_session=True,
+            env=os.environ | {"LD_PRELOAD": self.shim}))
         self.callback(self.crash)
-        wait_until(self.has_loaded, "the server has loaded its data")
+        self.process.wait_until(self.has_loaded, "the server has loaded its data")
         return Connection(self)
 
     def has_loaded(self) -> bool:
-        assert self.process.poll() is None, (self.directory / "log").read_text()
         with contextlib.suppress(ConnectionError):
             return Connection(self).info("loading") == "0"
         return False

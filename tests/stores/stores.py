@@ -22,32 +22,29 @@ import psycopg
 import pymysql
 from botocore.client import BaseClient
 from redis import Redis
-from support.live import wait_until
+from support.launcher import ServerProcess
 from support.manual import DOCS, PATIENCE, page
 
 HOST = "127.0.0.1"
 Connection = psycopg.Connection | pymysql.Connection
-_SERVERS: list[subprocess.Popen[bytes]] = []
+_SERVERS: list[ServerProcess] = []
 _LOCK_DATABASES = itertools.count(1)
 
 
 def _start(command: str, probe: Callable[[], object], directory: str = "",
-           user: str | None = None) -> subprocess.Popen[bytes]:
+           user: str | None = None) -> ServerProcess:
     """Returns once `probe` raises no exception."""
     assert Path("/proc/1/cmdline").read_text().count("stores/main.py"), "use tests/stores/run"
-    with tempfile.NamedTemporaryFile() as log:
-        server = subprocess.Popen(command.split(), cwd=directory or tempfile.mkdtemp(), user=user,
-                                  stdin=subprocess.DEVNULL, stdout=log, stderr=log)
-        _SERVERS.append(server)
+    server = ServerProcess(command.split(), cwd=directory or tempfile.mkdtemp(), user=user)
+    _SERVERS.append(server)
 
-        def is_ready() -> bool:
-            assert server.poll() is None, Path(log.name).read_text()
-            with contextlib.suppress(Exception):
-                probe()
-                return True
-            return False
+    def is_ready() -> bool:
+        with contextlib.suppress(Exception):
+            probe()
+            return True
+        return False
 
-        wait_until(is_ready, f"{command} is ready")
+    server.wait_until(is_ready, f"{command} is ready")
     return server
 
 
@@ -108,7 +105,7 @@ def run_postgresql(command: str) -> str:
     return directory
 
 
-def start_postgresql(directory: str, port: int) -> subprocess.Popen[bytes]:
+def start_postgresql(directory: str, port: int) -> ServerProcess:
     return _start(f"{_postgresql_programs()}/postgres -D data -F -h {HOST} -p {port}"
                   " -c unix_socket_directories= -c dynamic_shared_memory_type=mmap",
                   lambda: _connect_postgresql(port).close(), directory, "postgres")

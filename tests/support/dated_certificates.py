@@ -7,7 +7,7 @@ import time
 from collections.abc import Iterator
 from pathlib import Path
 
-from support.live import ask, free_port, wait_until
+from support.launcher import reserved_port, run_server
 
 DAY = 86400
 _SETTINGS = """[ca]
@@ -50,16 +50,9 @@ def issue(file: Path, start: int, expiry: int, issuer: Path | None = None) -> Pa
 @contextlib.contextmanager
 def tls_master(certificate: Path, ca: Path) -> Iterator[tuple[str, int]]:
     """Yields the URI of a master that votes at once, and a port without TLS."""
-    port = tls_port = free_port()
-    while tls_port == port:
-        tls_port = free_port()
-    command = f"""redis-server --bind 127.0.0.1 --port {port} --tls-port {tls_port} --logfile log
-        --appendonly yes --appendfsync always --tls-auth-clients optional""".split()
-    files = ["--tls-cert-file", certificate, "--tls-key-file", certificate,
-             "--tls-ca-cert-file", ca]
-    with tempfile.TemporaryDirectory() as home, subprocess.Popen(command + files, cwd=home) as one:
-        try:
-            wait_until(lambda: ask(port, "PING", check=False) == "PONG", "the master answers")
-            yield f"rediss://127.0.0.1:{tls_port}?durable=1", port
-        finally:
-            one.kill()
+    files = "".join(f'tls-{kind}-file "{file}"\n' for kind, file in
+                    (("cert", certificate), ("key", certificate), ("ca-cert", ca)))
+    settings = f"{files}tls-auth-clients optional\nappendonly yes\nappendfsync always\n"
+    with reserved_port() as tls_port, run_server(f"{settings}tls-port {tls_port}") as (port, one):
+        one.wait_until(lambda: "Ready to accept" in one.output(), "the master is ready")
+        yield f"rediss://127.0.0.1:{tls_port}?durable=1", port

@@ -8,7 +8,7 @@ from pathlib import Path
 
 
 def free_port() -> int:
-    """Returns a port that is free now. Another process may take it before the caller does."""
+    """Returns a port that is free now, for a web server. Redis gets a launcher.reserved_port()."""
     with socket.create_server(("127.0.0.1", 0)) as listener:
         return int(listener.getsockname()[1])
 
@@ -19,13 +19,14 @@ def cluster_settings() -> list[str]:
     return ["cluster-enabled yes", *of_bus.splitlines()]
 
 
-def wait_until(condition: Callable[[], object], what: str, seconds: float = 100) -> None:
+def wait_until(condition: Callable[[], object], what: str, seconds: float = 100,
+               pause: float = 0.05) -> None:
     """Polls `condition` until it is true. Raises AssertionError after `seconds`."""
     deadline = time.monotonic() + seconds
     while not condition():
         if time.monotonic() > deadline:
             raise AssertionError(f"timed out waiting until {what}")
-        time.sleep(0.05)
+        time.sleep(pause)
 
 
 def ask(port: int | str, *command: str, check: bool = True) -> str:

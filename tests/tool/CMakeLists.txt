@@ -38,6 +38,8 @@ redlock_compile_in_large_units(diagnosis_test tool_tests)
 add_test(NAME tool_harness COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/harness_test.sh /bin/true)
 add_test(NAME own_signals COMMAND ${PROJECT_SOURCE_DIR}/tests/support/signals_test.py)
 set_tests_properties(tool_harness own_signals PROPERTIES LABELS unit TIMEOUT 60)
+add_test(NAME launcher COMMAND ${PROJECT_SOURCE_DIR}/tests/support/launcher_test.py)
+set_tests_properties(launcher PROPERTIES LABELS live TIMEOUT 600)
 
 foreach(subject cluster completion doctor job list lost_lease nested nodes one_name run sentinel
     shared_name status sandbox token warnings)

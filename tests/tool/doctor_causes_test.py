@@ -23,7 +23,8 @@ from unittest import mock
 
 from support.certificates import certify
 from support.front import front, relay
-from support.live import ask, free_port, wait_until
+from support.launcher import run_server, tls_only
+from support.live import ask, wait_until
 
 REDLOCK = str(Path(sys.argv.pop(1)).resolve())
 PATIENCE = 60  # seconds; only a failing test waits so long
@@ -36,22 +37,10 @@ class Case(unittest.TestCase):
 
     def serve(self, settings: str = "", *flags: str, until: str = "Ready to accept") -> None:
         """Starts the server that the other methods use. PORT in `settings` is its port."""
-        for _ in range(10):  # another process may take the port first
-            self.port = free_port()
-            self.address = f"127.0.0.1:{self.port}"
-            log = self.directory / f"{self.port}.log"
-            log.touch()
-            text = f'bind 127.0.0.1\nport PORT\nsave ""\nlogfile PORT.log\n{settings}\n'
-            file = log.with_suffix(".conf")
-            file.write_text(text.replace("PORT", str(self.port)))
-            self.server = subprocess.Popen(["redis-server", file, *flags], cwd=self.directory)
-            self.addCleanup(self.server.wait)
-            self.addCleanup(self.server.kill)
-            wait_until(lambda log=log: self.server.poll() is not None or until in log.read_text(),
-                       "the server has started or ended", PATIENCE)
-            if self.server.poll() is None:
-                return
-        self.fail(f"the server does not start: {log.read_text()}")
+        self.port, self.server = self.enterContext(
+            run_server(settings, *flags, directory=self.directory))
+        self.address = f"127.0.0.1:{self.port}"
+        self.server.wait_until(lambda: until in self.server.output(), "the server has started")
 
     def await_reply(self, text: str, *command: str) -> None:
         wait_until(lambda: text in ask(self.port, *command, check=False),
@@ -241,8 +230,8 @@ class AServer(Case):
 class Tls(Case):
     def serve_tls(self, checks_clients: str = "no", more: str = "") -> None:
         certify(self.directory / "crt")
-        self.serve("port 0\ntls-port PORT\ntls-cert-file crt\ntls-key-file crt.key\n"
-                   f"tls-ca-cert-file crt\ntls-auth-clients {checks_clients}\n{more}")
+        self.serve(f"{tls_only('crt')}tls-ca-cert-file crt\n"
+                   f"tls-auth-clients {checks_clients}\n{more}")
         self.trust = ("--connect-timeout=20s", f"--tls-ca={self.directory}/crt")
 
     def test_is_only_in_the_uri(self) -> None:

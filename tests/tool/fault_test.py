@@ -16,6 +16,7 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+from support.launcher import ServerProcess
 from support.live import ask, wait_until
 from support.sandboxes import SandboxServer, run_sandbox
 from support.signals import send_signal
@@ -161,9 +162,8 @@ class Servers(InASandbox):
         self.fault("heal")
         self.assertEqual(self.states(), "++")
         self.fault("kill 2")
-        own = self.enterContext(subprocess.Popen(["redis-server", self.servers[1].configuration],
-                                                 stdout=subprocess.DEVNULL))
-        self.addCleanup(own.kill)
+        own = self.enterContext(
+            ServerProcess(["redis-server", self.servers[1].configuration], [self.servers[1].port]))
         wait_until(lambda: ask(self.servers[1].port, "PING", check=False) == "PONG", "it is up")
         for verb in ("kill", "start", "restart", "pause", "resume"):
             self.assertIn("has not started", self.refusal(f"{verb} 1 2"))

@@ -18,6 +18,7 @@ from pathlib import Path
 
 from support.dated_certificates import DAY, issue, tls_master
 from support.front import front
+from support.launcher import ServerProcess
 from support.live import ask, wait_until
 from support.manual import Server, blocks_of, rules_of, words_of
 from support.sandboxes import run_sandbox
@@ -152,10 +153,8 @@ class AWrongClock(OnASandbox):
         wait_until(lambda: not Path(f"/proc/{server.pid}").exists(), "the server has ended")
         shim = {"LD_PRELOAD": str(TOOL.parents[1] / "tests/fault/libclock_shim.so"),
                 "REDLOCK_CLOCK_OFFSET": str(offset)}
-        process = self.enterContext(subprocess.Popen(
-            ["redis-server", server.configuration], env=os.environ | shim,
-            stdout=subprocess.DEVNULL))
-        self.addCleanup(process.kill)
+        self.enterContext(ServerProcess(
+            ["redis-server", server.configuration], [server.port], env=os.environ | shim))
         wait_until(lambda: ask(server.port, "PING", check=False) == "PONG", "the server is back")
         return nodes, f"127.0.0.1:{server.port}"
 

@@ -15,7 +15,7 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from support.certificates import certify
-from support.live import free_port
+from support.launcher import run_server, tls_only
 
 REDLOCK = str(Path(sys.argv.pop(1)).resolve())
 PATIENCE = 60  # seconds; only a failing test waits so long
@@ -42,24 +42,8 @@ class Case(unittest.TestCase):
     def serve(self, subject: str, alternatives: Sequence[str] = ()) -> str:
         """Starts the server that acquire() uses from now on, and returns its certificate."""
         certificate = self.certify(subject, alternatives)
-        deadline = time.monotonic() + PATIENCE
-        while time.monotonic() < deadline:  # another process may take the port first
-            self.port = free_port()
-            log = Path(f"{certificate}.{self.port}.log")
-            log.touch()
-            server = subprocess.Popen(
-                ["redis-server", "--port", "0", "--tls-port", str(self.port), "--bind", "127.0.0.1",
-                 "--tls-cert-file", certificate, "--tls-key-file", f"{certificate}.key",
-                 "--tls-auth-clients", "no", "--save", "", "--logfile", log],
-                cwd=self.directory,
-            )
-            self.addCleanup(server.wait)
-            self.addCleanup(server.kill)
-            while server.poll() is None and time.monotonic() < deadline:
-                if "Ready to accept" in log.read_text():
-                    return certificate
-                time.sleep(0.01)
-        self.fail("the server does not start")
+        self.port, _ = self.enterContext(run_server(tls_only(certificate)))
+        return certificate
 
     def acquire(self, *options: str, **variables: str) -> subprocess.CompletedProcess[str]:
         node = f"rediss://127.0.0.1:{self.port}"
