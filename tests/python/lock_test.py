@@ -1,7 +1,6 @@
 """The lock types, leases and elections, beside Python's and other clients."""
 
 import asyncio
-import contextlib
 import pickle
 import subprocess
 from concurrent.futures import ThreadPoolExecutor
@@ -9,7 +8,7 @@ from datetime import timedelta
 
 import pytest
 import redlock_native as r
-from rig import PATIENCE, delayed, is_refused, running, sandbox
+from rig import PATIENCE, is_refused, running, sandbox
 from support.live import ask, wait_until
 
 
@@ -194,9 +193,9 @@ def test_it_takes_turns_with_the_tool_with_default_options(shape, name, tmp_path
 
 
 def test_it_works_with_delays_and_a_stopped_master(name, servers):
-    with contextlib.ExitStack() as stack:
-        ports = [stack.enter_context(delayed(p, 0.02 * i)) for i, p in enumerate(servers.ports)]
-        locks = stack.enter_context(r.LockManager(f"127.0.0.1:{p}?durable=1" for p in ports))
-        stack.enter_context(servers.stopped(1))
+    nodes = servers.fault(f"route {name}")
+    servers.fault(f"delay 40ms 2 --route {name}")
+    servers.fault(f"delay 80ms 3 --route {name}")
+    with r.LockManager(nodes) as locks, servers.stopped(1):
         with locks.lock(name, fenced=True) as lease:
             assert {ask(p, "GET", f"redlock:{name}") for p in servers.ports[1:]} == {lease.token}

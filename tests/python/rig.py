@@ -1,13 +1,11 @@
 """Servers and child programs for the tests of the Python package. `redlock` must be in PATH."""
 
 import contextlib
+import os
 import signal
-import socket
 import subprocess
 import sys
 import textwrap
-import threading
-import time
 from pathlib import Path
 
 import redlock_native
@@ -25,10 +23,15 @@ class Sandbox:
     """The servers of one `redlock sandbox`. They can vote at once."""
 
     def __init__(self, nodes, directory):
-        self.nodes = nodes
+        self.nodes, self.directory = nodes, directory
         servers = SandboxServer.all_in(directory)
         self.ports = [server.port for server in servers]
         self.pids = [server.pid for server in servers]
+
+    def fault(self, words):
+        environment = os.environ | {"REDLOCK_SANDBOX": str(self.directory)}
+        command = ["redlock", "fault", *words.split()]
+        return subprocess.check_output(command, env=environment, text=True).strip()
 
     def keys(self, resource):
         return sum(int(ask(port, "EXISTS", f"redlock:{resource}")) for port in self.ports)
@@ -64,29 +67,6 @@ class Sandbox:
 def sandbox(*shape):
     with run_sandbox("redlock", *shape) as (nodes, directory):
         yield Sandbox(nodes, directory)
-
-
-@contextlib.contextmanager
-def delayed(port, seconds):
-    """Yields the port of a proxy that delays all data in each direction."""
-
-    def copy(source, target):
-        with contextlib.suppress(OSError), source:
-            while data := source.recv(65536):
-                time.sleep(seconds)
-                target.sendall(data)
-
-    def serve():
-        with contextlib.suppress(OSError):
-            while client := listener.accept()[0]:
-                server = socket.create_connection(("127.0.0.1", port))
-                for ends in ((client, server), (server, client)):
-                    threading.Thread(target=copy, args=ends, daemon=True).start()
-
-    with socket.create_server(("127.0.0.1", 0)) as listener:
-        threading.Thread(target=serve, daemon=True).start()
-        yield listener.getsockname()[1]
-        listener.shutdown(socket.SHUT_RDWR)
 
 
 def is_refused(lock):

@@ -1,14 +1,14 @@
 """Records the scripts that the tool calls for each lock type, so that a test can time them."""
 
 import hashlib
+import io
 import socket
 import subprocess
-import threading
 from contextlib import ExitStack, suppress
 from dataclasses import dataclass
 
 from crashing_server import Server, encode, read_value, uri_of
-from support.front import front
+from support.front import front, relay
 from support.live import wait_until
 
 LOCK_TYPES = {
@@ -41,6 +41,16 @@ class Lock:
                 for word in self.calls[verb]]
 
 
+def _take_command(pending: bytearray) -> list[str] | None:
+    """Removes and returns the first command, if all of it has arrived."""
+    with suppress(ConnectionError, ValueError):
+        command = read_value(io.BytesIO(pending))
+        if pending.startswith(whole := encode(*command)):
+            del pending[:len(whole)]
+            return command
+    return None
+
+
 def record_locks(redlock: str, server: Server) -> tuple[set[str], list[Lock]]:
     """Returns the texts of the scripts, and one lease of each type. `server` must be new."""
     commands: list[list[str]] = []
@@ -54,24 +64,21 @@ def record_locks(redlock: str, server: Server) -> tuple[set[str], list[Lock]]:
             command = ["EVALSHA", hashlib.sha1(command[1].encode()).hexdigest(), *command[2:]]
         commands.append(command)
 
-    def pass_replies(source: socket.socket, client: socket.socket) -> None:
-        with suppress(OSError):
-            while data := source.recv(65536):
-                client.sendall(data)
+    def record(client: socket.socket) -> None:
+        pending = bytearray()
 
-    def relay(client: socket.socket) -> None:
-        with (socket.create_connection(("127.0.0.1", server.port)) as target,
-              client.makefile("rb") as requests):
-            threading.Thread(target=pass_replies, args=(target, client), daemon=True).start()
-            while True:
-                command = read_value(requests)
+        def on_request(data: bytes, _: socket.socket) -> bytes:
+            pending.extend(data)
+            while command := _take_command(pending):
                 note(command)
-                target.sendall(encode(*command))
+            return data
+
+        relay(client, server.port, on_request=on_request)
 
     def calls_of(name: str) -> list[list[str]]:
         return [c for c in commands if c[0] == "EVALSHA" and f"redlock:RECORDED-{name}" in c]
 
-    with front(relay) as port, ExitStack() as stack:
+    with front(record) as port, ExitStack() as stack:
         holders = [
             stack.enter_context(subprocess.Popen(
                 [redlock, "run", "--node", uri_of(port), "--node-timeout=10s",

@@ -2,11 +2,11 @@
 
 import contextlib
 import re
-import select
 import socket
 import threading
+from functools import partial
 
-from stores import HOST
+from support.front import front, relay
 from support.manual import PATIENCE
 
 
@@ -30,12 +30,12 @@ class Trap:
     """
 
     def __init__(self, target: int, *patterns: bytes) -> None:
-        self._target, self._patterns = target, list(patterns)
-        self._listener = socket.create_server((HOST, 0))
+        self._patterns = list(patterns)
         self._resumed = threading.Event()
-        self.port = self._listener.getsockname()[1]
         self.has_caught = False
-        threading.Thread(target=self._accept, daemon=True).start()
+        self._front = contextlib.ExitStack()
+        self.port = self._front.enter_context(front(
+            lambda client: relay(client, target, on_request=partial(self._look_at, client))))
 
     def resume(self) -> None:
         self._resumed.set()
@@ -55,16 +55,10 @@ class Trap:
         self.drop()
 
     def close(self) -> None:
-        _hang_up(self._listener)
+        self._front.close()
         if self.has_caught:
             self.drop()
         self.resume()
-
-    def _accept(self) -> None:
-        with self._listener, contextlib.suppress(OSError):
-            while True:
-                client, _ = self._listener.accept()
-                threading.Thread(target=self._forward, args=[client], daemon=True).start()
 
     def _is_wanted(self, request: bytes) -> bool:
         while self._patterns and re.search(self._patterns[0], request):
@@ -73,18 +67,10 @@ class Trap:
                 return True
         return False
 
-    def _forward(self, client: socket.socket) -> None:
-        server = socket.create_connection((HOST, self._target))
-        with client, server, contextlib.suppress(OSError):
-            for end in client, server:
-                end.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-            while True:
-                sender = select.select([client, server], [], [])[0][0]
-                if not (data := sender.recv(65536)):
-                    return
-                if sender is client and self._is_wanted(data):
-                    data = _whole_request(client, data)
-                    self._client, self._server, self._request = client, server, data
-                    self.has_caught = True
-                    self._resumed.wait()
-                (server if sender is client else client).sendall(data)
+    def _look_at(self, client: socket.socket, data: bytes, server: socket.socket) -> bytes:
+        if self._is_wanted(data):
+            data = _whole_request(client, data)
+            self._client, self._server, self._request = client, server, data
+            self.has_caught = True
+            self._resumed.wait()
+        return data

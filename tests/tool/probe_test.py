@@ -4,9 +4,7 @@
 import json
 import os
 import re
-import select
 import signal
-import socket
 import struct
 import subprocess
 import sys
@@ -17,7 +15,7 @@ import unittest
 from pathlib import Path
 
 from support.dated_certificates import DAY, issue, tls_master
-from support.front import front
+from support.front import front, relay
 from support.launcher import ServerProcess
 from support.live import ask, wait_until
 from support.manual import Server, blocks_of, rules_of, words_of
@@ -118,16 +116,14 @@ class AMaster(OnASandbox):
         nodes, (server,) = self.start("-n", "1")
         has_asked = threading.Event()
 
-        def hold_locks_back(client: socket.socket) -> None:
-            with socket.create_connection(("127.0.0.1", server.port)) as master:
-                while data := (source := select.select([client, master], [], [])[0][0]).recv(65536):
-                    if data == b"*2\r\n$4\r\nINFO\r\n$6\r\nmemory\r\n":
-                        has_asked.set()
-                    if b"redlock-doctor/" in data:
-                        has_asked.wait()
-                    (master if source is client else client).sendall(data)
+        def hold_locks_back(data: bytes) -> bytes:
+            if data == b"*2\r\n$4\r\nINFO\r\n$6\r\nmemory\r\n":
+                has_asked.set()
+            if b"redlock-doctor/" in data:
+                has_asked.wait()
+            return data
 
-        with front(hold_locks_back) as port:
+        with front(lambda client: relay(client, server.port, edit=hold_locks_back)) as port:
             self.assertEqual(probe(nodes.replace(f":{server.port}", f":{port}"))["voters"], [1])
 
     def test_only_a_wrong_command_line_fails(self) -> None:
