@@ -372,13 +372,15 @@ it_takes_the_terminal_back_from_cmd() {
 # Else it would be stopped for ever, and the lock held.
 it_ends_a_cmd_that_cannot_have_the_terminal() {
   need script
-  local prepare
+  local prepare kill_after
   for prepare in : 'trap "" HUP'; do
+    # Only a job that ignores the signal is to be killed. The other must have time to die of it.
+    if [ "$prepare" = : ]; then kill_after=30s; else kill_after=100ms; fi
     rm -f "$scratch/go" "$scratch/status"
     # The group of the job has lost its parent, so nobody can bring it to the foreground.
     cat >"$scratch/job" <<END
 ((
-  '$redlock' run --wait 30s --kill-after 100ms r -- \
+  '$redlock' run --wait 30s --kill-after $kill_after r -- \
     sh -c '$prepare; until [ -e $scratch/go ]; do sleep 0.05; done; read x </dev/tty; read x </dev/tty'
   echo \$? >$scratch/status
 ) 2>$scratch/err &)
