@@ -105,6 +105,16 @@ TEST_F(give_up_after, reports_a_refusal_although_the_deciding_node_is_silent) {
   EXPECT_EQ(error_of(locks.acquire("a", {.give_up_after = 30ms})), errc::held_by_other);
 }
 
+TEST_F(give_up_after, does_not_blame_its_own_manager_for_the_queue_on_the_nodes) {
+  block("a", 10s);
+  delay_all(20ms);
+  for (int request = 0; request < 8; ++request) {
+    const failure why = locks.acquire("a", {.wait = 150ms, .give_up_after = 150ms}).error();
+    EXPECT_EQ(why.code(), errc::held_by_other);
+    EXPECT_EQ(why.message().find("lock_manager"), std::string::npos) << why.message();
+  }
+}
+
 TEST_F(give_up_after, ends_the_retries_of_a_split_vote) {
   std::deque<lock_manager> rivals;
   std::deque<result<lease>> halves;

@@ -558,8 +558,10 @@ failure lock_session::why_out_of_time(const time_limit& limit) const {
   if (lacks_quorum(votes)) return explain(errc::no_quorum, votes);
   if (acquires && !votes.no().empty() && votes.has_quorum_of_replies())
     return explain(errc::held_by_other, votes);
-  if (acquires && op_.scheduler().log().presumes_holder() && key_state_.is_taken)
-    return behind_own_manager();
+  if (acquires && op_.scheduler().log().presumes_holder() && key_state_.is_taken) {
+    if (op_.where() == core::lock_operation::state::queued) return behind_own_manager();
+    return {errc::held_by_other, "others wait for it or have it, and come first"};
+  }
   if (!is_overloaded) {
     const core::node_set owing =
         op_.has_open_attempt() ? votes.pending() : nodes().eligible() - nodes().answering(now);
