@@ -678,7 +678,7 @@ fault_profile fault_profile::drawn(std::uint64_t seed) {
                                     : drawn_standalone(seed);
   // The worlds that judge the order of a queue, or the grants of a burst, need every acquire.
   const bool may_give_up = w.contended + w.burst == 0 && !w.is_orderly();
-  if (may_give_up && chance(seed ^ 0x11'317U).of_1000(200)) w.time_limits = 400;
+  if (may_give_up && chance(seed + 1).of_1000(200)) w.time_limits = 400;
   return w;
 }
 
