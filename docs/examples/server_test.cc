@@ -9,8 +9,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-class server : public ::testing::Test {
- protected:
+struct server : ::testing::Test {
   // The deadline is real, and long enough for any machine. The waits take no real time.
   static constexpr std::chrono::seconds budget = 10min;
 

@@ -131,8 +131,8 @@ TEST_F(give_up_after, ends_the_retries_of_a_split_vote) {
   EXPECT_EQ(took, 25ms);
   halves.clear();
   nodes.advance(100ms);
-  for (const node_lock_status& one : locks.inspect("a").value().nodes)
-    EXPECT_EQ(one.answer, answer::absent);
+  const lock_status left = locks.inspect("a").value();
+  for (const node_lock_status& one : left.nodes) EXPECT_EQ(one.answer, answer::absent);
 }
 
 TEST_F(give_up_after, of_one_acquire_does_not_end_another_of_its_owner) {

@@ -59,7 +59,7 @@ class limited_calls {
     operation<lease> op = kind_.is_set      ? locks.acquire_async({lock_keys[0], lock_keys[1]}, o)
                           : kind_.is_shared ? locks.acquire_shared_async(lock_keys[1], o)
                                             : locks.acquire_async(lock_keys[1], o);
-    call& added = calls_.emplace_back(limit);
+    call& added = calls_.emplace_back(call{limit});
     std::move(op).then([this, &added, start = world_.run.now()](result<lease> r) {
       added.outcome.emplace(std::move(r));
       added.took = world_.run.now() - start;
@@ -369,7 +369,7 @@ TEST(lasting_overload, wastes_few_attempts_although_the_rounds_vary) {
   default_world world(deployment_kind::standalone, 1, ms, 30 * us);
   lock_manager& locks = world.add_client(false, prompt({.batching = false}));
   for (int i = 0; i < 20'000; ++i) {
-    delay_replies(world, i / 600 % 2 * 10 * ms);
+    delay_replies(world, i / 600 % 2 == 0 ? 0 : 10 * ms);
     locks.acquire_async(std::to_string(i) + "a", {.give_up_after = time_allowed}).then([](auto) {});
     world.pass(30 * us);
   }
