@@ -291,12 +291,20 @@ std::size_t contract_checker::keys_lasting(const public_call& call, real until) 
 
 // ---- Failures ----
 
-// True if give_up_after may have ended the call. A queued acquire gives up at most three rounds
-// early, and a fenced set four (A9). Longer rounds than a node timeout do not count.
+// True if give_up_after may have ended the call. A queued acquire gives up at most three of its
+// client's round trips early, and a fenced set four (A9).
 bool contract_checker::may_be_out_of_time(const public_call& call) const {
-  const ns round = options_.node_timeout.count();
-  const ns took = host_.clock.at(run_.now()) - host_.clock.at(call.start);
-  return limit_of(call) - took <= round * (call.is_set && call.options.fenced ? 4 : 3);
+  if (limit_of(call) == wait_forever.count()) return false;
+  ns longest = 0;
+  for (const path& over : host_.paths) {
+    for (const auto& one : over.links) longest = std::max(longest, one->longest_round_trip());
+  }
+  // A paused client reads replies late. A round trip beyond the node timeout does not count.
+  const ns timeout = options_.node_timeout.count();
+  const auto since = [this](real t) { return host_.clock.at(run_.now()) - host_.clock.at(t); };
+  const ns round =
+      host_.resumes_at() > 0 ? timeout : std::min(since(run_.now() - longest), timeout);
+  return limit_of(call) - since(call.start) <= round * (call.is_set && call.options.fenced ? 4 : 3);
 }
 
 // Checks that an acquire waits until the end of its wait, unless its attempts are limited (G4).

@@ -158,6 +158,7 @@ void link::transmit(std::string commands) {
     has_only_set_up_ = false;
   }
   if (unanswered_++ == 0) silent_since_ = run_.now();
+  sent_at_.push_back(run_.now());
   in_transit_.push_back(std::move(commands));
   last_request_ = std::max(last_request_, run_.now() + travel_time());
   run_.at(last_request_, [this, cost] {
@@ -231,7 +232,11 @@ void link::reply(std::string bytes, bool completes_answer) {
     const ns silence = unanswered_ == 0 ? 0 : run_.now() - silent_since_;
     while (!silences_.empty() && silences_.back().second <= silence) silences_.pop_back();
     silences_.emplace_back(run_.now(), silence);
-    if (completes_answer) --unanswered_;
+    if (completes_answer) {
+      --unanswered_;
+      longest_round_trip_ = std::max(longest_round_trip_, run_.now() - sent_at_.front());
+      sent_at_.pop_front();
+    }
     if (completes_answer && has_only_set_up_) set_up_steps_.push_back(run_.now());
     has_answered_ = true;
     silent_since_ = run_.now();

@@ -72,6 +72,8 @@ class link final : public testing::transport, private testing::memory_node::peer
   // Returns the latest time at which this connection had been silent for at least `span`, or -1 if
   // it never was.
   [[nodiscard]] real last_silent_for(ns span) const noexcept;
+  // Returns the longest time so far from sending a command to the arrival of its reply.
+  [[nodiscard]] ns longest_round_trip() const noexcept { return longest_round_trip_; }
   // Returns when the reply to the handshake or to the last script upload arrives. Returns no_time
   // if the server has not run the handshake yet.
   [[nodiscard]] real set_up_at() const noexcept { return set_up_at_; }
@@ -112,6 +114,8 @@ class link final : public testing::transport, private testing::memory_node::peer
   real last_request_ = 0, last_reply_ = 0;  // When the latest command and the latest reply arrive.
   std::size_t unanswered_ = 0;  // The number of pieces whose replies have not reached the client.
   real silent_since_ = 0;
+  std::deque<real> sent_at_;  // When each unanswered piece was sent.
+  ns longest_round_trip_ = 0;
   // The end and length of past silences, for last_silent_for(). A silence is dropped once a later
   // one has lasted as long.
   std::vector<std::pair<real, ns>> silences_;

@@ -313,6 +313,35 @@ TEST_F(a_wait, must_not_fail_sooner) {  // G4
   EXPECT_EQ(verdict(), "acquire gives up before the end of its wait");
 }
 
+// This client has measured no round trip, so it has no reason to give up before the limit.
+class a_limited_wait : public an_exemption {
+ protected:
+  void fail_after(ns span, nanoseconds wait, std::vector<node_answer> answers = {}) {
+    public_call& call =
+        contract_.begin({.options = {.wait = wait, .give_up_after = nanoseconds{timeout}}});
+    pass(span);
+    contract_.end(call, result<lease>{failure{errc::no_quorum, votes{}, std::move(answers)}});
+  }
+};
+
+TEST_F(a_limited_wait, may_fail_at_its_limit) {  // A9
+  fail_after(timeout, wait_forever, {{.node = "1.invalid:2", .answer = answer::timed_out}});
+
+  EXPECT_EQ(verdict(), "");
+}
+
+TEST_F(a_limited_wait, must_not_fail_sooner) {  // A9
+  fail_after(timeout - 1, wait_forever);
+
+  EXPECT_EQ(verdict(), "acquire gives up before the end of its wait");
+}
+
+TEST_F(a_limited_wait, excuses_no_timeout_before_its_limit) {  // A9
+  fail_after(timeout - 1, nanoseconds{0}, {{.node = "1.invalid:2", .answer = answer::timed_out}});
+
+  EXPECT_EQ(verdict(), "acquire wrongly shows a node as timed_out");
+}
+
 // The client last saw a holder a minute before an acquire that fails without asking any node.
 class an_old_refusal : public an_exemption {
  protected:
