@@ -18,7 +18,7 @@ if(REDLOCK_SANITIZE)  # thousands of locks each; the bursts that are cancelled, 
     admission.a_burst_* admission.a_first_* admission.a_renewal_* admission.a_slow_*
     admission.a_woken_* admission.beyond_* admission.first_* admission.metrics_*
     admission.renewals_* admission.waiters_* node_loss.more_waiters_* long_waits.* endless_waits.*
-    steady_demand.* give_up_after.keeps_* give_up_after.takes_*)
+    steady_demand.* give_up_after.keeps_* give_up_after.measures_* give_up_after.takes_*)
   # Each keeps a core busy for minutes, and small machines run two tests on each core.
   if(REDLOCK_SANITIZE STREQUAL "thread")
     set_tests_properties(cluster_test cluster_test_slow PROPERTIES PROCESSORS 2)

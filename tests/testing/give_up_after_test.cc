@@ -207,6 +207,19 @@ TEST_F(give_up_after, starts_no_queued_attempt_with_less_than_a_round_left) {
   EXPECT_FALSE(all.failures.empty());
 }
 
+TEST_F(give_up_after, measures_a_round_by_the_fastest_quorum) {
+  for (const nanoseconds slowest : {nanoseconds{45ms}, nanoseconds{1h}}) {
+    nodes.delay(2, slowest);
+    for (int i = 0; i < 20; ++i) ASSERT_TRUE(locks.acquire("measure").has_value());
+    nodes.advance(100ms);
+    const burst all(1000, [&](std::size_t i) {
+      return locks.acquire_async(std::to_string(i), {.give_up_after = 5 * round_trip});
+    });
+    nodes.advance(5 * round_trip);
+    EXPECT_EQ(all.leases.size(), 1000U);
+  }
+}
+
 TEST_F(give_up_after, takes_a_stall_for_no_measure_of_the_next_round) {
   delay_all(400ms);
   const burst all(1000, [&](std::size_t i) {
