@@ -62,12 +62,11 @@ class admission_queue final : private timer {
 
   [[nodiscard]] bool has_queue() const noexcept { return queued_ != 0; }
 
-  // Returns how many more round trips than usual a queued acquire needs, from 0 to 1.5 (A9). The
-  // rounds of a busy client vary widely. So this grows until only one admitted attempt in twenty
-  // is cut short.
-  [[nodiscard]] double margin() const noexcept { return margin_ / 2000.0; }
-  void on_attempt_admitted() noexcept { margin_ = std::max(margin_ - 1, 0); }
-  void on_attempt_cut_short() noexcept { margin_ = std::min(margin_ + 20, 3000); }
+  // Returns how many more round trips than usual a queued acquire needs (A9). The rounds of a busy
+  // client vary widely, so this grows until only one admitted attempt in twenty is cut short.
+  [[nodiscard]] double margin() const noexcept { return margin_; }
+  void on_attempt_admitted() noexcept { margin_ = std::max(margin_ - margin_step / 20, 0.0); }
+  void on_attempt_cut_short() noexcept { margin_ = std::min(margin_ + margin_step, margin_max); }
 
   // Opens up to `most` attempts for which there is room, and returns their number.
   std::size_t admit(std::size_t most, core::time_point now) noexcept;
@@ -75,6 +74,8 @@ class admission_queue final : private timer {
   [[nodiscard]] bool on_iteration_end(core::time_point now) noexcept;
 
  private:
+  static constexpr double margin_step = 0.01, margin_max = 1.5;
+
   void enqueue(lock_session& s, ticket& t, core::priority in, core::time_point now);
   [[nodiscard]] std::list<queued_attempt>& waiting(core::priority in) noexcept {
     return waiting_[static_cast<std::size_t>(in)];
@@ -98,7 +99,7 @@ class admission_queue final : private timer {
   std::size_t queued_ = 0;                    // The number of attempts in all of those lists.
   std::size_t open_ = 0;                      // The number of open attempts.
   std::size_t open_retries_ = 0;              // How many of those are retries.
-  int margin_ = 0;                            // In 2000ths of a round trip.
+  double margin_ = 0;                         // In round trips.
   const ticket* admitted_ = nullptr;          // During admit(): the ticket that is being admitted.
   bool is_retry_next_ = false;                // True if a retry goes before the next first attempt.
   std::bitset<core::lane_count> is_stalled_;  // The lanes in which no quorum is answering (A3).
