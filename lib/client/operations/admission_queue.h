@@ -60,7 +60,7 @@ class admission_queue final : private timer {
   void update(ticket& t, const core::lock_operation& op, lock_session& s, core::time_point now);
   void leave(ticket& t, core::time_point now) noexcept;
 
-  [[nodiscard]] bool has_queue() const noexcept { return queued_ != 0; }
+  [[nodiscard]] std::size_t queued() const noexcept { return queued_; }
 
   // Returns how many more round trips than usual a queued acquire needs (A9). The rounds of a busy
   // client vary widely, so this grows until only one admitted attempt in twenty is cut short.

@@ -547,7 +547,7 @@ failure lock_session::why_out_of_time(const time_limit& limit) const {
     return report_.explain_limit(code, b, limit, op_, nodes(), now);
   };
   const bool is_overloaded =
-      was_held_back_ || limit.has_started_late || services_.admission.has_queue();
+      was_held_back_ || limit.has_started_late || services_.admission.queued() != 0;
   // Slow nodes fill the admission queue too. The manager's own load delays a reply by at most a
   // quarter of a node timeout (A2).
   const core::nanoseconds own_delay =

@@ -305,6 +305,42 @@ TEST_P(a_time_limit, on_paused_nodes_sends_one_window_of_attempts) {
 
 INSTANTIATE_TEST_SUITE_P(on, a_time_limit, ::testing::ValuesIn(all_deployments));
 
+// Makes calls that the loop takes only after more than half of their time. Returns the metrics of
+// a moment later, when no round has ended yet.
+metrics start_late(default_world& world, lock_manager& locks, int calls) {
+  world.machines.at(0).pause_until(world.run.now() + 60 * ms);
+  for (int i = 0; i < calls; ++i)
+    locks.acquire_async(std::to_string(i) + "a", {.give_up_after = time_allowed}).then([](auto) {});
+  world.pass(60 * ms + 100 * us);
+  metrics soon = locks.metrics();
+  world.pass(time_allowed.count());
+  return soon;
+}
+
+TEST(calls_that_start_late, are_granted_behind_a_short_queue) {
+  default_world world(deployment_kind::standalone);
+  lock_manager& locks = world.add_client(false, prompt());
+  start_late(world, locks, 1'000);
+  EXPECT_EQ(locks.metrics().grants, 1'000U);
+}
+
+TEST(calls_that_start_late, fail_at_once_behind_a_long_queue) {
+  default_world world(deployment_kind::standalone);
+  lock_manager& locks = world.add_client(false, prompt());
+  metrics soon = start_late(world, locks, 2'000);
+  EXPECT_GT(soon.failures[errc::too_slow], 0U);
+  EXPECT_EQ(locks.metrics().grants, 2'000 - soon.failures[errc::too_slow]);
+}
+
+TEST(calls_that_start_late, still_report_an_outage) {
+  default_world world(deployment_kind::standalone);
+  lock_manager& locks = world.add_client(false, prompt());
+  pause_servers(world, 400 * ms);
+  ASSERT_FALSE(locks.acquire(lock_keys[0], {.give_up_after = time_allowed}).has_value());
+  start_late(world, locks, 2'000);
+  EXPECT_EQ(locks.metrics().failures[errc::no_quorum], 2'001U);
+}
+
 // Four managers want one lock about twice as often as it can change hands. So their waits keep
 // ending, often while a release is waking them (W9).
 TEST(waits_that_end, leave_no_reservation_unused) {
