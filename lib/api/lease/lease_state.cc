@@ -303,7 +303,8 @@ void lease_state::start(const core::lock_config& config, origin&& from, std::sto
   if (from.give_up_after < core::never - began) {
     client::time_limit span{.start = began, .end = began + from.give_up_after};
     span.has_started_late = span.is_half_over(runtime_->now());
-    if (span.has_started_late && resources_.size() == 1 && from.owner_name.empty()) {
+    const bool is_plain = resources_.size() == 1 && from.owner_name.empty() && from.attempt == 0;
+    if (span.has_started_late && is_plain) {
       client::driver& driver = runtime_->driver();
       const std::string key = driver.config().key_prefix + resources_.front();
       if (const failure* why = driver.sessions().reject_if_late(span, config, key, runtime_->now()))

@@ -34,6 +34,11 @@ key_table::key_state& key_table::open(core::lane_id lane, std::string&& key) {
   return found->second;
 }
 
+bool key_table::is_full(const std::string& key, core::permit_count permits) const {
+  const auto found = all_.find(key);
+  return found != all_.end() && found->second.queues.is_full(permits);
+}
+
 void key_table::close(key_state& e) noexcept {
   --e.sessions;
   forget_if_unused(e);

@@ -39,6 +39,8 @@ class key_table {
   // Returns the state of the key for a new session, and creates it if needed.
   [[nodiscard]] key_state& open(core::lane_id lane, std::string&& key);
   void close(key_state& e) noexcept;
+  // True if this manager's own leases keep an acquire with `permits` from getting the key.
+  [[nodiscard]] bool is_full(const std::string& key, core::permit_count permits) const;
 
   // Puts a session in its local queue, if it belongs in one (W12). Returns std::nullopt if the
   // session may compete now. Otherwise the session must wait, and the result is the early attempt

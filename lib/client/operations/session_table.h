@@ -50,10 +50,10 @@ class session_table final : public node_pool::listener, private session_listener
                                    std::shared_ptr<lock_observer> its_observer,
                                    std::string name = {});
   [[nodiscard]] static failure too_many();
-  // Returns too_slow for a call that has waited so long for the loop that it needs no session, or
+  // Returns the error of a call that has waited so long for the loop that it needs no session, or
   // null. Under overload, most calls end here, so this must cost far less than a session (A9).
   [[nodiscard]] const failure* reject_if_late(time_limit limit, const core::lock_config& config,
-                                              std::string_view key, core::time_point now);
+                                              const std::string& key, core::time_point now);
   [[nodiscard]] bool has_capacity() const noexcept { return active_ + reserved_ < max_locks_; }
   // Counts one more lock towards max_locks, until return_capacity() is called. This is for an
   // acquire or lease that has no lock_session of its own.
@@ -96,7 +96,8 @@ class session_table final : public node_pool::listener, private session_listener
   const std::size_t work_limit_;
   std::size_t admitted_ = 0;  // The number of attempts admitted in this iteration.
   session_services services_;
-  // The last result of reject_if_late(), and the length of the limit that it names.
+  // The results of reject_if_late(), which are made once, and the limit that the second names.
+  const failure behind_own_lease_ = behind_own_manager();
   failure rejection_ = errc::too_slow;
   core::milliseconds rejected_limit_{0};
   watchers node_watchers_;  // The sessions to tell when a node connects or disconnects.

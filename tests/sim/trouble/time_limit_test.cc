@@ -341,6 +341,17 @@ TEST(calls_that_start_late, still_report_an_outage) {
   EXPECT_EQ(locks.metrics().failures[errc::no_quorum], 2'001U);
 }
 
+TEST(calls_that_start_late, still_report_their_own_managers_lease) {
+  default_world world(deployment_kind::standalone);
+  lock_manager& locks = world.add_client(false, prompt());
+  const result<lease> held = locks.acquire("1999a");  // The resource of the last call.
+  ASSERT_TRUE(held.has_value());
+  start_late(world, locks, 2'000);
+  metrics all = locks.metrics();
+  EXPECT_EQ(all.failures[errc::held_by_other], 1U);
+  EXPECT_GT(all.failures[errc::too_slow], 0U);
+}
+
 // Four managers want one lock about twice as often as it can change hands. So their waits keep
 // ending, often while a release is waking them (W9).
 TEST(waits_that_end, leave_no_reservation_unused) {
