@@ -96,7 +96,8 @@ redlock_compile_in_large_units(sim_test trouble_test)
 if(REDLOCK_SANITIZE)  # these need tens of thousands of script calls, or many new clients
   redlock_slow_cases(trouble_test a_busy_lock.* early_wakeups.* a_split_vote.* */a_distant_waiter.*
     */waiting_clients.* */a_reconnect.during_the_first_contact_* */a_slow_route.*
-    late_replies.* */expiring_counters.* lasting_overload.* waits_that_end.* calls_that_start_late.* */a_time_limit.on_*
+    late_replies.* */expiring_counters.* lasting_overload.* waits_that_end.*
+    calls_that_start_late.* */a_time_limit.on_*
     */a_time_limit.blames_* */a_time_limit.does_not_* */a_time_limit.leaves_*
     */a_time_limit.of_any_* */a_time_limit.ends_the_wait_for_admission*)
   redlock_shards(trouble_test 3)
