@@ -15,7 +15,7 @@ local function enqueue(queue, entry, how)
     was_there = redis.call('LPOS', queue, entry)
     ahead = was_there or redis.call('RPUSH', queue, entry) - 1
   end
-  redis.call('PEXPIRE', queue, '60000')
+  redis.call('PEXPIRE', queue, '60000')  -- Each poll renews this, so only an unused queue expires.
   return ahead, was_there
 end
 

@@ -28,6 +28,7 @@ local function delete_directly(key, token, field, values)
   if others == 0 then return redis.call('DEL', key) end
   local mark = string.match(values[2] or '-', '^%-%d*(#?)$')
   -- The summary shows readers without an index, only this semaphore's permits, or indexed readers.
+  -- With an index, two of the other fields may be the index itself and this owner's list.
   local is_simple = mark == '' or (values[2] == mode and has_one_slot(key, token)) or
     (mark and others > 2 and (#field == BASE_DIGITS or unindex_directly(key, field)))
   return is_simple and redis.call('HDEL', key, field)

@@ -26,6 +26,7 @@ for item = 1, count do
   if varies or item == 1 then
     local before, _
     before, _, has_queue = item_layout(layout, item)
+    -- The item's list is window, elapsed, options and field, as in release_entry.lua.
     reserves = arguments[before + 1] ~= '' and arguments[before + 2] == ''
     field = arguments[before + 4]
   end

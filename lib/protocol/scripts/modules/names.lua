@@ -3,7 +3,7 @@
 -- embed.sh replaces each name in capitals by its value, so a name costs a server nothing.
 -- tests/protocol/script_names_test.cc compares the values with the client's.
 
--- A request's options have one letter for each member of core::command_options that is set.
+-- A request's options are a string of these letters.
 --
 -- Of an acquire:
 local SETS_FLAG = 'f'  -- If readers or permits refuse it, it keeps further ones out (E3).

@@ -11,7 +11,7 @@
 local dead_waiters_max = 32
 local readers_woken_max = 1024
 
--- An entry is "base channel" and then the mode, unless that is 'w'. The channel is '0' if the
+-- An entry is "base channel" and then the mode of a reader or a permit. The channel is '0' if the
 -- waiter cannot subscribe. Such a waiter finds its reservation when it polls. In a cluster, the
 -- channel starts with the lock's hash tag. Further digits behind the base are hints for people.
 local function parse_waiter(entry)
@@ -111,6 +111,7 @@ local function prompt_first(request, has_room)
     local first = waiter_at(request.queue, 0)
     if not first or not first.channel or first.base == base_of(request.field) then return nil end
     if has_room and not has_room(first) then return nil end
+    -- A prompt is '?' and then a wake-up whose four numbers are 0; see wake_group().
     if deliver(first, '?' .. first.base .. ' 0 0 0 0 ' .. request.key) then return first end
     redis.call('LPOP', request.queue)
   end

@@ -29,6 +29,7 @@ local function load_by_base(lock, base)
   end
 end
 
+-- Returns nil unless the entry is a permit.
 local function slot_of(entry)  -- \
   return entry and #entry.mode > NON_PERMIT_LENGTH and tonumber(entry.field) or nil  -- \
 end
@@ -65,6 +66,7 @@ local function release_hash(request, waiting)
     local is_ok, count = pcall(wake_after_hash_release, lock, request, released)
     waiting = is_ok and count or 0
   elseif released and request.handed ~= '' and (slot_of(released) or not next(lock.holders)) then
+    -- Reserves a permit's slot, or the whole lock after its last holder.
     local field = reservation_field(slot_of(released) and released.mode or 'w', released.field)
     put_entry(lock, field, request.window, 'f', '~' .. request.token)
   end

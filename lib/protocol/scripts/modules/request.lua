@@ -28,7 +28,8 @@ local function is_released_by(stored, token)
   return stored == token or is_earlier_attempt(stored, token)
 end
 
--- A reservation in a hash is for the whole lock ('~'), for readers ('~r') or for a slot ('~p10:3').
+-- A reservation in a hash is for the whole lock ('~'), for readers ('~r') or for a permit's slot
+-- ('~p10:3').
 local function reservation_field(mode, slot)
   if mode == 'w' then return '~' end
   if mode == 'r' then return '~r' end

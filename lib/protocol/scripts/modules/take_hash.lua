@@ -13,6 +13,7 @@ local function delete_handed_entry(lock, request)
   end
 end
 
+-- The refusal's kind is 1 if a flag would help, 2 if waiting would deadlock, and otherwise 0.
 local function refuse(lock, request, obstacle)
   local owner, kind = owner_of(request.field), 0
   if obstacle.is_shared then kind = would_deadlock(lock, owner) and 2 or 1 end
@@ -50,7 +51,7 @@ local function take_hash(request)
   return refusal
 end
 
--- If the slot was reserved for another waiter by name, that waiter gets a free slot instead.
+-- If a permit's slot was reserved for another waiter by name, that waiter gets a free slot instead.
 -- Without one it keeps the reservation, since the queue no longer lists it (W13).
 local function displace_reservation(lock, request, reservation)
   -- A reservation with a token in place of a waiter's base names nobody.
