@@ -10,6 +10,4 @@ redlock_find_hiredis()
 redlock_test(protocol_test
   SOURCES errors_test.cc handshake_test.cc identity_test.cc queue_entry_test.cc reader_test.cc
           replies_test.cc token_test.cc wire_test.cc witnesses_test.cc script_names_test.cc
-  LINK redlock::redlock PkgConfig::hiredis LABEL unit)
-target_compile_definitions(protocol_test PRIVATE
-  REDLOCK_SCRIPT_NAMES="${PROJECT_SOURCE_DIR}/lib/protocol/scripts/modules/names.lua")
+  LINK redlock::redlock live_fixture PkgConfig::hiredis LABEL unit)

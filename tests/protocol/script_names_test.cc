@@ -13,6 +13,7 @@
 #include "protocol/stored_format.h"
 #include "protocol/wire.h"
 #include "redlock/options.h"
+#include "support/locations.h"
 
 namespace redlock::protocol {
 namespace {
@@ -21,7 +22,7 @@ using values_by_name = std::map<std::string, std::string>;
 
 values_by_name names_in_lua() {
   values_by_name values;
-  std::ifstream file(REDLOCK_SCRIPT_NAMES);
+  std::ifstream file(live::source_path("lib/protocol/scripts/modules/names.lua"));
   for (std::string line; std::getline(file, line);) {
     std::string keyword, name, equals, value;
     std::istringstream(line) >> keyword >> name >> equals >> value;
