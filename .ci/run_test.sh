@@ -9,7 +9,9 @@ mkdir -p "$work"/{bin,clone/{.ci,tools}}
 cp "$source"/.ci/{run,stages.txt} "$work/clone/.ci"
 cp "$source/tools/signals.sh" "$work/clone/tools"
 cd "$work"
-ln -s /bin/true clone/tools/packages.sh
+printf '#!/bin/sh\n"%s/tools/packages.sh" --names "$@" >>"%s/installed"\n' "$source" "$work" \
+  >clone/tools/packages.sh
+chmod +x clone/tools/packages.sh
 ln -s /bin/true clone/tools/check
 ln -s /bin/true bin/bash
 
@@ -30,6 +32,9 @@ selected_by() {  # ARGUMENT…
 if ! clone/.ci/run check check_rest >log 2>&1 || ! grep -qx '2 passed, 0 failed' log; then
   fail "two stages did not pass: $(cat log)"
 fi
+
+# Some stages start a Python program, which then installs their other packages.
+grep -qE '(^| )python3( |$)' installed || fail "Python was not installed before the stages"
 
 status=0
 selected_by core no_such_name >log 2>usage || status=$?

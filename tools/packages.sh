@@ -8,6 +8,7 @@
 #   testing     builds the library and redlock::testing
 #   build       builds everything, tests included
 #   cache       lets builds reuse the objects of earlier ones
+#   stages      starts the stages of .ci/run that are Python programs
 #   server      runs the demonstration and `redlock sandbox`
 #   test        runs the tests
 #   deb         builds the Debian packages
@@ -98,7 +99,7 @@ sets_of() {
         ;;
       coverage) echo gcovr ;;
       valgrind) echo valgrind ;;
-      mutants) echo python3 ;;
+      stages | mutants) echo python3 ;;
       model) echo spin gcc libc6-dev python3 ;;
       proof) echo python3 python3-z3 ;;
       api-docs) echo doxygen python3 ;;

@@ -23,7 +23,9 @@ jobs:
         with:
           persist-credentials: false
       - id: list
-        run: echo "jobs=$(.ci/run --weekly)" >>"$GITHUB_OUTPUT"
+        run: |
+          jobs=$(.ci/run --weekly)
+          echo "jobs=$jobs" >>"$GITHUB_OUTPUT"
 
   stage:
     needs: list
