@@ -68,17 +68,19 @@ endfunction()
 function(redlock_slow_cases name)
   list(JOIN ARGN ":" filter)
   set_property(TEST ${name} APPEND PROPERTY ENVIRONMENT "GTEST_FILTER=-${filter}")
-  add_test(NAME ${name}_slow COMMAND ${name} --gtest_filter=${filter})
-  set_tests_properties(${name}_slow PROPERTIES LABELS slow TIMEOUT 600)
+  add_test(NAME ${name}_slow COMMAND ${name})
+  set_tests_properties(${name}_slow PROPERTIES
+    LABELS slow TIMEOUT 600 ENVIRONMENT "GTEST_FILTER=${filter}")
   add_dependencies(slow ${name})
 endfunction()
 
 # redlock_shards(NAME COUNT): deals the cases of a test out to NAME, NAME_2 and so on, which can run
-# in parallel.
+# in parallel. NAME may be that of a test's slow cases.
 function(redlock_shards name count)
+  string(REGEX REPLACE "_slow$" "" program ${name})
   set_property(TEST ${name} APPEND PROPERTY ENVIRONMENT GTEST_TOTAL_SHARDS=${count})
   foreach(number RANGE 2 ${count})
-    add_test(NAME ${name}_${number} COMMAND ${name})
+    add_test(NAME ${name}_${number} COMMAND ${program})
     foreach(property LABELS TIMEOUT ENVIRONMENT)
       get_test_property(${name} ${property} value)
       set_property(TEST ${name}_${number} PROPERTY ${property} ${value})
