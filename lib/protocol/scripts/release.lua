@@ -6,7 +6,7 @@
 -- include modules/names.lua
 local held = redis.pcall('GET', KEYS[1])
 local queued = KEYS[2] and tonumber(redis.pcall('LLEN', KEYS[2])) or 0
--- The short path is for a release that neither reserves the lock nor has a waiter to wake.
+-- The short path is for a release without a window, or one that would wake waiters but finds none.
 if held == ARGV[1] and (not ARGV[2] or queued == 0 and ARGV[3] and ARGV[3] ~= '') then
   redis.call('DEL', KEYS[1])
   return queued

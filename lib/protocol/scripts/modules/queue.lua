@@ -11,7 +11,7 @@
 local dead_waiters_max = 32
 local readers_woken_max = 1024
 
--- An entry is "base channel" and then the mode of a reader or a permit. The channel is '0' if the
+-- An entry is "base channel" and, for a reader or a permit, the mode. The channel is '0' if the
 -- waiter cannot subscribe. Such a waiter finds its reservation when it polls. In a cluster, the
 -- channel starts with the lock's hash tag. Further digits behind the base are hints for people.
 local function parse_waiter(entry)
