@@ -31,7 +31,6 @@
 #   firewall    runs tests/docs/firewall_test.py
 #   fuzz        builds the fuzz targets
 #   coverage    measures line coverage
-#   mutants     runs tests/mutants/run
 #   model       runs tests/model/run
 #   proof       runs tests/proof/run
 #   api-docs    builds the API reference
@@ -99,7 +98,7 @@ sets_of() {
         ;;
       coverage) echo gcovr ;;
       valgrind) echo valgrind ;;
-      stages | mutants) echo python3 ;;
+      stages) echo python3 ;;
       model) echo spin gcc libc6-dev python3 ;;
       proof) echo python3 python3-z3 ;;
       api-docs) echo doxygen python3 ;;
