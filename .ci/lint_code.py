@@ -146,8 +146,7 @@ def make_batches(files: set[Path], one_source_each: bool) -> list[Batch]:
     for file in sorted(files, key=lambda file: (file.suffix in SOURCES, file)):
         # A source that is not built may be the alternative to one that is, like no_tls.cc.
         is_alternative = file not in built and is_product(file)
-        is_frozen = file.is_relative_to("tests/compat")  # their names clash, and cannot change
-        alone = file.suffix in SOURCES and (one_source_each or is_alternative or is_frozen)
+        alone = file.suffix in SOURCES and (one_source_each or is_alternative)
         alone = alone or b"#include <boost/" in file.read_bytes()  # clashes with standalone Asio
         # Subdirectories join their parent, since the shared headers take most of the time.
         batch = batches.setdefault(file if alone else Path(*file.parent.parts[:2]), Batch([], ()))

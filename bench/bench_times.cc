@@ -12,7 +12,7 @@
 // election it is `resignation` or `crash`, and the times are those of a takeover.
 //
 // bench/report compiles this program against two versions of the library, so it may use only what
-// the public headers of 0.4.0 have.
+// the public headers of 0.11.0 have.
 
 #include <algorithm>
 #include <cstdio>

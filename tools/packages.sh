@@ -28,6 +28,7 @@
 #   monitoring  runs tests/monitoring/run
 #   manifests   runs tests/docs/validate_deploy
 #   stores      runs tests/stores/run
+#   examples    runs tests/compat/programs_test.sh
 #   firewall    runs tests/docs/firewall_test.py
 #   fuzz        builds the fuzz targets
 #   coverage    measures line coverage
@@ -92,6 +93,7 @@ sets_of() {
       monitoring) echo prometheus prometheus-node-exporter python3 gnuplot-nox ;;
       manifests) echo docker-compose etcd-server openssl python3 ;;
       stores) sets_of server && echo postgresql libpq-dev mariadb-server-core iproute2 ;;
+      examples) echo postgresql libpq-dev ;;
       test)
         sets_of server && echo git openssl zsh python3 python3-yaml original-awk perl
         if has_valkey; then echo valkey-server; fi

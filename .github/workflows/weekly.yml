@@ -53,7 +53,7 @@ jobs:
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@v5
         with:
-          # `compat` and `bench` build earlier releases, and `tidy` compares with one.
+          # `compat` and `bench` build 0.11.0, and `tidy` compares with an earlier release.
           fetch-depth: 0
           persist-credentials: false
       # The stages install what they need with it, from conda-forge only.

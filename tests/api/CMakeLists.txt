@@ -47,6 +47,11 @@ if(NOT REDLOCK_SANITIZE)
   add_test(NAME api_compile_test_clang COMMAND ${compile_test} clang++)
   set_tests_properties(api_compile_test api_compile_test_clang
     PROPERTIES LABELS consumer TIMEOUT 300 SKIP_RETURN_CODE 77)
+  add_executable(own_operators own_operators.cc)
+  target_compile_options(own_operators PRIVATE -O0)
+  target_link_libraries(own_operators PRIVATE redlock::redlock redlock_flags)
+  add_test(NAME api_own_operators COMMAND own_operators)
+  set_tests_properties(api_own_operators PROPERTIES LABELS consumer TIMEOUT 300)
 endif()
 
 # The parts of api. A shared library hides them.

@@ -1,8 +1,17 @@
+add_test(NAME consumer_version
+  COMMAND ${CMAKE_COMMAND} -P ${CMAKE_CURRENT_SOURCE_DIR}/version_test.cmake)
+set_tests_properties(consumer_version PROPERTIES LABELS consumer TIMEOUT 600)
+
 # A stranger's project uses what this build installs. All other ways that there are, and both
 # compilers: tools/check_builds.
 if(REDLOCK_SANITIZE OR NOT REDLOCK_INSTALL)
   return()
 endif()
+
+add_test(NAME consumer_interpreter
+  COMMAND ${CMAKE_COMMAND} -E env LD_LIBRARY_PATH=$<TARGET_FILE_DIR:redlock_c>
+    ${CMAKE_CURRENT_SOURCE_DIR}/with_masters ${CMAKE_CURRENT_SOURCE_DIR}/c_api/interpreter_test.py)
+set_tests_properties(consumer_interpreter PROPERTIES LABELS consumer TIMEOUT 600)
 
 get_target_property(type redlock TYPE)
 if(type STREQUAL STATIC_LIBRARY)

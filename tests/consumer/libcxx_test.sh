@@ -25,7 +25,7 @@ for program in tests/consumer/take_lock/main.cc \
   tests/consumer/with_masters timeout 120 "$work/program" >/dev/null
   echo "ok  $program"
 done
-for program in tests/api/adapters_test.cc tests/compat/own_operators.cc; do
+for program in tests/api/adapters_test.cc tests/api/own_operators.cc; do
   compile -std=c++23 "$program" "$work/lib/libredlock.a" "${libraries[@]}" -pthread -o "$work/program"
   "$work/program"
   echo "ok  $program"

@@ -55,6 +55,9 @@ redlock_test(live_boost_asio SOURCES asio_test.cc LINK live_fixture asio_corouti
 set_target_properties(live_boost_asio PROPERTIES EXCLUDE_FROM_ALL ON)
 target_compile_definitions(live_boost_asio PRIVATE REDLOCK_TEST_BOOST)
 
+# This one needs the real guards, which live_tests shortens.
+redlock_test(live_max_ttl SOURCES max_ttl_test.cc LINK live_fixture LABEL live)
+
 # These replace functions of the C or C++ library for all that they are linked with.
 redlock_test(live_clock SOURCES clock_test.cc clocks.cc LINK live_fixture LABEL live)
 redlock_test(live_memory SOURCES memory_test.cc allocations.cc LINK live_fixture LABEL live)

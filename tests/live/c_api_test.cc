@@ -399,33 +399,22 @@ TEST_F(the_c_api, refuses_null_handles_bad_lengths_and_wrong_options) {
 }
 
 TEST(the_c_examples, take_turns_with_cpp_on_one_fenced_lock) {
-  if (REDLOCK_IS_SANITIZED) GTEST_SKIP() << "Python cannot load a sanitized library";
   masters kept(3, {.keeps_data = true});
   std::string durable;
   for (const redis_server& node : kept) durable += node.uri() + "?durable=1 ";
   const temp_dir dir;
   const std::string path = dir.path() / "journal";
-  const process_options how{
-      .output = STDERR_FILENO,
-      .environment = {"REDLOCK_NODES=" + durable, "LD_LIBRARY_PATH=" + c_library_directory()}};
+  const process_options how{.output = STDERR_FILENO, .environment = {"REDLOCK_NODES=" + durable}};
   lock_manager own(kept.options());
   const lock_options fenced{.wait = 30s, .fenced = true};
   lease held = own.acquire("journal", fenced).value();
   process in_c({program_path("example_c_journal"), path}, how);
-  process in_python({source_path("tests/compat/journal.py"), path}, how);
-  ASSERT_TRUE(eventually([&] {
-    std::int64_t waiting = 0;
-    for (redis_server& node : kept)
-      waiting += node.command({"LLEN", "redlock-queue:redlock:journal"}).number;
-    return waiting >= 2;
-  }));
-  const auto is_named = [&](const process& p) {
-    const std::string end = ':' + std::to_string(p.pid()) + " entry 0";
+  const std::string label = ':' + std::to_string(in_c.pid()) + " entry 0";
+  EXPECT_TRUE(eventually([&] {
     const lock_status seen = own.inspect("journal").value();
     return std::ranges::any_of(seen.waiters,
-                               [&](const auto& w) { return w.client.ends_with(end); });
-  };
-  EXPECT_TRUE(eventually([&] { return is_named(in_c) && is_named(in_python); }));
+                               [&](const auto& w) { return w.client.ends_with(label); });
+  }));
   for (int entry = 0; entry < 5; ++entry) {
     if (entry > 0) held = own.acquire("journal", fenced).value();
     std::ofstream(path, std::ios::app) << "begin " << held.fence() << " cpp\n";
@@ -434,7 +423,6 @@ TEST(the_c_examples, take_turns_with_cpp_on_one_fenced_lock) {
     EXPECT_TRUE(succeeded(held.release()));
   }
   EXPECT_EQ(in_c.wait(), 0);
-  EXPECT_EQ(in_python.wait(), 0);
 
   std::ifstream journal(path);
   std::map<std::string, int> entries;
@@ -446,7 +434,7 @@ TEST(the_c_examples, take_turns_with_cpp_on_one_fenced_lock) {
     EXPECT_GT(fence, last);
     ++entries[writer];
   }
-  EXPECT_EQ(entries, (std::map<std::string, int>{{"c", 5}, {"cpp", 5}, {"python", 5}}));
+  EXPECT_EQ(entries, (std::map<std::string, int>{{"c", 5}, {"cpp", 5}}));
 }
 
 }  // namespace

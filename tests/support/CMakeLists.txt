@@ -29,8 +29,7 @@ set_source_files_properties(locations.cc PROPERTIES
 set_property(SOURCE locations.cc PROPERTY COMPILE_DEFINITIONS
   REDLOCK_IS_PORTABLE=$<BOOL:${REDLOCK_PORTABLE}>
   REDLOCK_SOURCE_DIR="${PROJECT_SOURCE_DIR}"
-  REDLOCK_PROGRAM_DIR="$<TARGET_FILE_DIR:live_actor>"
-  REDLOCK_C_LIBRARY_DIR="$<TARGET_FILE_DIR:redlock_c>")
+  REDLOCK_PROGRAM_DIR="$<TARGET_FILE_DIR:live_actor>")
 target_link_libraries(live_fixture PUBLIC redlock::redlock PRIVATE PkgConfig::hiredis PkgConfig::openssl)
 redlock_test_code(live_fixture)
 

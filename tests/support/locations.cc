@@ -6,8 +6,6 @@ std::string source_path(const std::string& file) { return REDLOCK_SOURCE_DIR "/"
 
 std::string program_path(const std::string& name) { return REDLOCK_PROGRAM_DIR "/" + name; }
 
-std::string c_library_directory() { return REDLOCK_C_LIBRARY_DIR; }
-
 bool is_portable_build() { return REDLOCK_IS_PORTABLE != 0; }
 
 }  // namespace redlock::live

@@ -16,9 +16,6 @@ std::string source_path(const std::string& file);
 // The path of a program of this build, such as "live_actor".
 std::string program_path(const std::string& name);
 
-// The directory that contains libredlock-c.so.
-std::string c_library_directory();
-
 // True in a build with REDLOCK_PORTABLE.
 bool is_portable_build();
 

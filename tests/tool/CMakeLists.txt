@@ -41,8 +41,8 @@ set_tests_properties(tool_harness own_signals PROPERTIES LABELS unit TIMEOUT 60)
 add_test(NAME launcher COMMAND ${PROJECT_SOURCE_DIR}/tests/support/launcher_test.py)
 set_tests_properties(launcher PROPERTIES LABELS live TIMEOUT 600)
 
-foreach(subject cluster completion doctor job list lost_lease nested nodes one_name run sentinel
-    shared_name status sandbox token warnings)
+foreach(subject cluster completion doctor interface job list lost_lease nested nodes one_name run
+    sentinel shared_name status sandbox token warnings)
   add_test(NAME tool_${subject}
     COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/${subject}_test.sh $<TARGET_FILE:redlock_tool>)
   set_tests_properties(tool_${subject} PROPERTIES LABELS live TIMEOUT 600 SKIP_RETURN_CODE 77)

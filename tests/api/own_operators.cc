@@ -1,5 +1,5 @@
-// A program for release e9b1094 with its own operators and formatters for the library's types. It
-// must keep compiling and calling them. Do not adapt it to later releases.
+// A program's own operators and formatters for the library's types compile, and are preferred to
+// the library's.
 
 #include <redlock/redlock.h>
 
