@@ -1,4 +1,4 @@
-// The encodings, white space and quotes of text that people type, paste or save.
+// The white space and quotes of text that people type, paste or save.
 
 #ifndef REDLOCK_LIB_UTIL_USER_INPUT_H
 #define REDLOCK_LIB_UTIL_USER_INPUT_H
@@ -10,10 +10,6 @@
 namespace redlock::util {
 
 inline constexpr std::string_view byte_order_mark = "\uFEFF";
-
-// Removes a leading byte order mark, and converts valid UTF-16 that has one. Returns any other
-// bytes unchanged.
-[[nodiscard]] std::string to_utf8(std::string_view bytes);
 
 // The length in bytes of the first or last character if it is white space or invisible; else 0.
 [[nodiscard]] std::size_t leading_blank(std::string_view text) noexcept;

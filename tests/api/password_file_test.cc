@@ -64,6 +64,20 @@ TEST_F(password_file, may_have_a_byte_order_mark_or_be_utf16) {
   }
 }
 
+TEST_F(password_file, in_utf16_keeps_what_a_path_would_lose) {
+  using namespace std::string_literals;
+  write("\xFF\xFE/\0/\0.\0/\0\\\0/\0"s);
+  EXPECT_EQ(read_password(path_), "//./\\/");
+}
+
+TEST_F(password_file, is_taken_as_bytes_if_it_is_no_valid_utf16) {
+  for (const std::string text : {"\xFF\xFEodd", "\xFF\xFEpq\x3D\xD8", "\xFF\xFE\x3D\xD8pq",
+                                 "\xFF\xFE\x11\xDDpq", "\xFE\xFF\xD8\x3D\xD8\x3D"}) {
+    write(text);
+    EXPECT_EQ(read_password(path_), text);
+  }
+}
+
 TEST_F(password_file, may_be_a_named_pipe_whose_latest_text_is_remembered) {
   const std::string fifo = path_ + ".fifo";
   ASSERT_EQ(::mkfifo(fifo.c_str(), 0600), 0);

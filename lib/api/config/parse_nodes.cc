@@ -10,6 +10,7 @@
 #include "api/config/deployment_uri.h"
 #include "api/config/uri.h"
 #include "api/messages/connection_string_errors.h"
+#include "platform/uv/saved_text.h"
 #include "redlock/options.h"
 #include "util/text.h"
 #include "util/user_input.h"
@@ -240,7 +241,7 @@ std::vector<endpoint> parse_nodes(std::string_view list) {
       list.find('\0') == list.npos) {
     list.remove_prefix(2);
   }
-  const std::string text(without_comment(util::to_utf8(list)));
+  const std::string text(without_comment(platform::uv::to_utf8(list)));
   detail::reject_foreign_login(without_array_brackets(util::trim_blanks(text)));
   std::vector<endpoint> nodes;
   try {

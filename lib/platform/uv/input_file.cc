@@ -16,8 +16,8 @@
 #include <system_error>
 
 #include "platform/uv/process_gate.h"
+#include "platform/uv/saved_text.h"
 #include "platform/uv/system_calls.h"
-#include "util/user_input.h"
 
 namespace redlock::platform::uv {
 namespace {
@@ -158,10 +158,10 @@ std::string read_input_file(const std::string& path, file_extent extent) {
   const bool exists = ::stat(path.c_str(), &status) == 0;
   if (!exists || S_ISFIFO(status.st_mode) || S_ISCHR(status.st_mode)) {
     if (const auto source = pipe_at(path, exists ? &status : nullptr)) {
-      return util::to_utf8(source->read(path, extent));
+      return to_utf8(source->read(path, extent));
     }
   }
-  return util::to_utf8(*open_file(path, O_RDONLY).read(extent));
+  return to_utf8(*open_file(path, O_RDONLY).read(extent));
 }
 
 }  // namespace redlock::platform::uv
