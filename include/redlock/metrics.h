@@ -47,12 +47,8 @@ class REDLOCK_API histogram {
   /// Returns the number of recorded durations.
   [[nodiscard]] std::uint64_t total() const noexcept;
 
-  /// Returns the sum of the recorded durations, which saturates at about 292 years. The renewal
-  /// slack of 1,000 leases reaches that in about 50 days, so export wide_sum() instead.
-  [[nodiscard]] std::chrono::nanoseconds sum() const noexcept;
-
-  /// Returns the sum of the recorded durations in seconds, without the limit of sum().
-  [[nodiscard]] std::chrono::duration<double> wide_sum() const noexcept;
+  /// Returns the sum of the recorded durations, in seconds.
+  [[nodiscard]] std::chrono::duration<double> sum() const noexcept;
 
  private:
   std::array<std::uint64_t, bounds.size() + 1> counts_{};

@@ -49,9 +49,12 @@ class prometheus_collector final : public prometheus::Collectable {
   };
 
   /// Creates a collector that adds `labels`, such as `{{"service", "billing"}}`, to every metric.
+  ///
+  /// Throws: lock_error with `invalid_argument` if a label name is invalid, repeated, or one of
+  /// `result`, `reason`, `node`, `code` and `le`.
   explicit prometheus_collector(const lock_manager& locks,
                                 std::vector<prometheus::ClientMetric::Label> labels = {})
-      : sources_{source{locks, std::move(labels)}} {}
+      : prometheus_collector(std::vector<source>{source{locks, std::move(labels)}}) {}
 
   /// Creates a collector for several managers.
   ///
@@ -59,8 +62,8 @@ class prometheus_collector final : public prometheus::Collectable {
   ///                                                                {us, {{"region", "us"}}}};
   ///     const auto collector = std::make_shared<redlock::prometheus_collector>(sources);
   ///
-  /// Throws: lock_error with `invalid_argument` if two managers have the same labels, or if a label
-  /// name is invalid, repeated, or one of `result`, `reason`, `node`, `code` and `le`.
+  /// Throws: lock_error with `invalid_argument` if two managers have the same labels, or for a
+  /// label that the other constructor refuses.
   explicit prometheus_collector(std::vector<source> sources) : sources_(std::move(sources)) {
     std::set<label_set> seen;
     for (const source& one : sources_) {

@@ -13,12 +13,7 @@ void histogram::add(std::chrono::nanoseconds d) noexcept {
   if (__builtin_add_overflow(sum_, d.count(), &sum_)) wraps_ += d.count() > 0 ? 1 : -1;
 }
 
-std::chrono::nanoseconds histogram::sum() const noexcept {
-  if (wraps_ == 0) return std::chrono::nanoseconds{sum_};
-  return wraps_ > 0 ? std::chrono::nanoseconds::max() : std::chrono::nanoseconds::min();
-}
-
-std::chrono::duration<double> histogram::wide_sum() const noexcept {
+std::chrono::duration<double> histogram::sum() const noexcept {
   const double exact = static_cast<double>(sum_) + (static_cast<double>(wraps_) * 0x1p64);
   return std::chrono::duration<double, std::nano>{exact};
 }

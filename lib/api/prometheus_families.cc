@@ -131,7 +131,7 @@ class metric_table {
   }
   void add(seconds age) { all_.back().series.push_back({{}, age.count()}); }
   void add(const histogram& h, metric_labels labels = {}) {
-    metric_series series{std::move(labels), h.wide_sum().count()};
+    metric_series series{std::move(labels), h.sum().count()};
     std::uint64_t so_far = 0;
     for (std::size_t i = 0; i < h.counts().size(); ++i) {
       so_far += h.counts()[i];

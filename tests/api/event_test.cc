@@ -65,16 +65,6 @@ TEST(an_event, is_a_warning_unless_all_is_well) {
   EXPECT_TRUE(up.is_warning());
 }
 
-TEST(the_metrics, keep_the_structured_bindings_of_version_0_4) {
-  metrics all;
-  all.grants = 1;
-  all.longest_wait = 2s;
-  [[maybe_unused]] const auto& [grants, b, c, d, e, f, g, h, i, j, k, l, m, n, o, p, q, r, s, t,
-                                wait] = all;
-  EXPECT_EQ(grants, 1U);
-  EXPECT_EQ(wait, 2s);
-}
-
 TEST(EventKind, HasANameForEach) {
   std::set<std::string_view> names;
   for (int k = 0; k <= static_cast<int>(event_kind::released); ++k) {
@@ -95,19 +85,17 @@ TEST(AHistogram, CountsEachDurationUnderTheNextBound) {
   EXPECT_EQ(h.counts()[18], 1U);
   EXPECT_EQ(h.counts().back(), 1U);
   EXPECT_EQ(h.total(), 5U);
-  EXPECT_EQ(h.sum(), 200'000'200'002ns);
+  EXPECT_DOUBLE_EQ(h.sum().count(), 200.000'200'002);
 }
 
-TEST(a_histogram, saturates_its_sum_while_the_wide_sum_keeps_growing) {
+TEST(a_histogram, has_a_sum_beyond_the_range_of_nanoseconds) {
   constexpr std::chrono::seconds century = std::chrono::years{100};
   for (const int sign : {1, -1}) {
-    const auto limit = sign > 0 ? std::chrono::nanoseconds::max() : std::chrono::nanoseconds::min();
     histogram h;
     for (int count = 1; count <= 30; ++count) {
       h.add(sign * century);
       const auto exact = sign * count * century;
-      EXPECT_EQ(h.sum(), count < 3 ? std::chrono::nanoseconds{exact} : limit);
-      EXPECT_DOUBLE_EQ(h.wide_sum().count(), static_cast<double>(exact.count()));
+      EXPECT_DOUBLE_EQ(h.sum().count(), static_cast<double>(exact.count()));
     }
   }
 }

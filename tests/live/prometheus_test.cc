@@ -99,6 +99,15 @@ TEST(a_prometheus_collector, refuses_labels_that_would_make_the_page_invalid) {
   }
 }
 
+TEST(a_prometheus_collector, of_one_manager_checks_its_labels_too) {
+  const lock_manager locks({.nodes = {"127.0.0.1:1"}});
+  using labels = std::vector<prometheus::ClientMetric::Label>;
+  for (const labels& bad : std::vector<labels>{
+           {{"a", "2"}, {"a", "3"}}, {{"node", "x"}}, {{"my-name", "x"}}, {{"", "x"}}}) {
+    EXPECT_THROW(prometheus_collector(locks, bad), lock_error) << bad.front().name;
+  }
+}
+
 TEST(a_prometheus_collector, gives_the_families_and_sums_of_the_table) {
   masters nodes(1);
   connected_manager locks(nodes.options());
@@ -114,7 +123,7 @@ TEST(a_prometheus_collector, gives_the_families_and_sums_of_the_table) {
       std::ranges::find(given, "redlock_acquire_seconds", &prometheus::MetricFamily::name);
   ASSERT_NE(acquires, given.end());
   EXPECT_EQ(acquires->metric.at(0).histogram.sample_sum,
-            locks.metrics().time_to_lock.wide_sum().count());
+            locks.metrics().time_to_lock.sum().count());
 }
 
 }  // namespace
