@@ -73,7 +73,7 @@ client::internal_limits traced_platform::limits() const noexcept {
           .work_limit = static_cast<std::size_t>(p.watchers),
           .window = static_cast<std::size_t>(p.window),
           .batch_items = static_cast<std::size_t>(p.batch_items),
-          .adaptive_timeout = core::milliseconds{p.suspicion_ms != 0 ? p.node_timeout_ms : 0},
+          .adaptive_timeout = p.suspicion_ms != 0 ? core::nanoseconds{0} : core::nanoseconds::max(),
           .suspicion_min = core::milliseconds{std::min(p.suspicion_ms, p.node_timeout_ms)}};
 }
 

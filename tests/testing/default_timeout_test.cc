@@ -1,4 +1,5 @@
-// The default node timeout tolerates a slow quorum, but does not wait for a silent minority (A6).
+// The default node timeout, and any longer one, tolerates a slow quorum, but does not wait for a
+// silent minority (A6).
 
 #include "testing/on_cluster.h"
 
@@ -90,10 +91,36 @@ TEST_F(default_timeout, inspects_and_closes_without_the_silent_node) {
   EXPECT_TRUE(closing.has_ended());
 }
 
-TEST_F(default_timeout, leaves_an_explicit_one_to_every_node_in_full) {
-  lock_manager patient(with_timeout(900ms));
-  split_the_vote(800ms);
-  EXPECT_TRUE(patient.acquire("job"));
+TEST_F(default_timeout, is_the_least_that_suspects_a_silent_node_early) {
+  for (const nanoseconds timeout : {501ms, 600ms, 4000ms}) {
+    split_the_vote(0ms);
+    lock_manager locks(with_timeout(timeout));
+    nodes.advance(1s);
+    nodes.delay(2, 5s);
+    const nanoseconds before = elapsed();
+    EXPECT_EQ(error_of(locks.acquire("job")), errc::held_by_other);
+    EXPECT_LE(elapsed() - before, 200ms);
+    nodes.delay(2, 0ms);
+    nodes.advance(1min);
+  }
+}
+
+TEST_F(default_timeout, when_raised_for_a_distant_node_awaits_it_from_the_first_acquire) {
+  for (const nanoseconds distance : {60ms, 300ms, 700ms}) {
+    split_the_vote(distance);
+    options o = with_timeout(2s);
+    o.connect_timeout = 5s;
+    lock_manager far(o);
+    EXPECT_TRUE(far.acquire("job")) << distance.count();
+    nodes.delay(2, 0ms);
+    nodes.advance(1min);
+  }
+}
+
+TEST_F(default_timeout, leaves_a_shorter_one_to_every_node_in_full) {
+  lock_manager strict(with_timeout(499ms));
+  split_the_vote(400ms);
+  EXPECT_TRUE(strict.acquire("job"));
 }
 
 }  // namespace
