@@ -8,10 +8,9 @@ groups:
   - name: redlock
     rules:
       - alert: RedlockNoQuorum
-        # Versions before 0.3.0 lack redlock_voters. The probe has its own rule below.
+        # The probe has its own rule below.
         expr: >-
-          (max without (node) (redlock_voters) or sum without (node, exported_node) (redlock_node_votes))
-          < max without (node) (redlock_quorum)
+          max without (node) (redlock_voters) < max without (node) (redlock_quorum)
           unless max without (node) (redlock_probe_timestamp_seconds)
         for: 10s
         labels: {severity: critical}
@@ -22,8 +21,7 @@ groups:
       # A rolling restart of three masters leaves no spare for a little over three minutes.
       - alert: RedlockQuorumAtRisk
         expr: >-
-          (max without (node) (redlock_voters) or sum without (node, exported_node) (redlock_node_votes))
-          == max without (node) (redlock_quorum)
+          max without (node) (redlock_voters) == max without (node) (redlock_quorum)
           and count without (node, exported_node) (redlock_node_votes) > max without (node) (redlock_quorum)
         for: 5m
         labels: {severity: warning}

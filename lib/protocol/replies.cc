@@ -287,9 +287,8 @@ std::optional<wakeup_message> read_wakeup(std::string_view message) noexcept {
   const auto length = util::number_in<std::uint64_t>(words[4]);
   if (!free || !contested || !streak || !length || *length > message.size()) return {};
   const auto at_most = std::min<std::uint64_t>(*streak, left_max);
-  // The scripts of earlier versions take the hints in a queue entry for a part of its base.
   return wakeup_message{
-      .base = words[0].substr(0, base_digits),
+      .base = words[0],
       .handed = message.substr(0, *length),
       .key = message.substr(*length),
       .streak = core::milliseconds{static_cast<std::int64_t>(at_most)},

@@ -1,7 +1,7 @@
 // The names and values that the library stores in Redis: key names, tokens, hash entries, queue
-// entries and markers. Every released version must be able to read them, so they may only be
-// extended. docs/internals/storage.md describes them, and the Lua scripts implement the same
-// format.
+// entries and markers. Stored data must stay readable, and clients of 0.11.0 share it, so it may
+// only be extended. docs/internals/storage.md describes them, and the Lua scripts implement the
+// same format.
 
 #ifndef REDLOCK_LIB_PROTOCOL_STORED_FORMAT_H
 #define REDLOCK_LIB_PROTOCOL_STORED_FORMAT_H
@@ -95,7 +95,7 @@ struct hash_entry {
 // ---- Queue entries: `base hints channel mode` ----
 //
 // The hints tell people who waits, and since when. They are further hexadecimal digits directly
-// behind the base, the only position in which the scripts of all released versions accept them.
+// behind the base, where clients of 0.11.0 write and read them too.
 
 // The size of a time in the hints, which is in milliseconds since 1970.
 inline constexpr int since_bits = 48;

@@ -1,7 +1,7 @@
 /* A marker that keeps its time when its server's replication ID or epoch changes (V11, V12).
 
    There is one vote, whose server `a` keeps running. A watcher carries the marker over. Other
-   clients propose a new marker and put it in place, and one of 0.3.0 overwrites it at once.
+   clients propose a new marker and put it in place, or overwrite it at once.
 
    markers.pml needs two things of a marker's time: no key was lost since then, and no other owner's
    vote counted more than L later. A time that breaks either is *spoiled*. It must never be in a

@@ -21,7 +21,6 @@
      unnoticed on one connection (D2). roles.pml shows when that holds.
    - assume_long_demotion: A node that becomes a replica stays one for longer than a check of its
      role lasts, plus the limit of an attempt.
-   - assume_no_old_scripts: No client is older than 0.7.0. Those publish every fence that they draw.
    - assume_no_write_between: A reader's fence need not exceed that of a writer whose owner has kept
      a read lease, once the counter is lost.
    - assume_new_owner_name: A writer's fence is in order only if no other acquire has used its owner
@@ -55,7 +54,7 @@
    - assume_common_master: The two lists share a master. A cluster's only master has no witness to
      its replacement.
    - assume_long_ttls_ended, assume_max_ttl_first, assume_old_limit_waited,
-     assume_lists_raised_first, assume_all_upgraded: A TTL limit is changed as the runbook says.
+     assume_lists_raised_first: A TTL limit is changed as the runbook says.
    - assume_promotion_stays: `INFO` shows a promotion for two polls, or the server was a replica for
      less than one.
    - assume_four_endpoints: If an endpoint without witnesses can lead to two masters at once, the

@@ -16,8 +16,8 @@
 #include "common.pml"
 
 mtype:rule = {
-  V15_leader_names_nobody, /* off, as in 0.3.0: a leader names the master that it shows */
-  V15_same_for_all,        /* off, as in 0.4.0: after a first poll, it names its promoted replica */
+  V15_leader_names_nobody, /* off: a leader names the master that it shows */
+  V15_same_for_all,        /* off: after a first poll, it names its promoted replica */
   assume_changes_apart
 };
 mtype:goal = { held_on_new_master, held_after_failback, two_leaders, epoch_lowered, epoch_shared };

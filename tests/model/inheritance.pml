@@ -22,7 +22,6 @@ mtype:rule = {
   E4_raise_publishes,       /* off: a raise only moves a fence that is published already */
   E4_reader_beside_writer,  /* off: a reader's refill publishes although a writer is there */
   F1_corrects_hint,
-  assume_no_old_scripts,
   assume_no_write_between,
   assume_new_owner_name,
   assume_failed_acquires_count
@@ -107,7 +106,6 @@ bool is_guarded;
 
 /* ---- The scripts ---- */
 
-#define is_old_client (c == 1 && !on(assume_no_old_scripts))
 #define may_be_recent(fence) (is_guarded || fence > lost)
 #define is_admitted (!has(cut_off, c) && (has(live, c) || (live & conflicts) == 0))
 #define inheritable (is_plain || has(writers, c) && !(live & writers & others) -> 0 : shared)
@@ -127,8 +125,8 @@ inline acquire(hint, is_late) {
   :: inherits
   :: else ->
      counter = max(counter + 1, hint);
-     shared = (!is_plain && (may_be_recent(counter) && !is_late || !on(E4_draw_is_recent) ||
-                             is_old_client) -> counter : 0)
+     shared = (!is_plain && (may_be_recent(counter) && !is_late || !on(E4_draw_is_recent)) ->
+               counter : 0)
   fi;
   add(live, c);
   put(voted, c, me.state == acquiring);

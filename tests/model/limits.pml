@@ -15,8 +15,7 @@ mtype:rule = {
   assume_long_ttls_ended,    /* max_ttl is lowered only when all leases with a TTL above LONG have ended */
   assume_max_ttl_first,      /* a limit is lowered only when all clients have that max_ttl */
   assume_old_limit_waited,   /* and their longer leases have ended */
-  assume_lists_raised_first, /* a longer TTL is used only when all clients have the higher limit */
-  assume_all_upgraded        /* off: a client of 0.3.0 keeps its plain URI and its TTL */
+  assume_lists_raised_first  /* a longer TTL is used only when all clients have the higher limit */
 };
 mtype:goal = { granted_after_short_guard, long_lease_after_raise };
 
@@ -35,10 +34,8 @@ bool holds_long[2]; /* the client's lease has a TTL above LONG */
 byte limit[2] = LONG, max_ttl[2] = FIRST_TTL, ttl[2] = FIRST_TTL, valid_left[2];
 
 #define c _pid
-#define is_old(n) (n == 1 && !on(assume_all_upgraded))
-#define is_ready(n) (is_old(n) || (max_ttl[n] == SHORT || !on(assume_max_ttl_first)) && \
+#define is_ready(n) ((max_ttl[n] == SHORT || !on(assume_max_ttl_first)) && \
                      (valid_left[n] == 0 || !on(assume_old_limit_waited)))
-#define has_limit(n, value) (is_old(n) || limit[n] == value)
 #define own_limit (limit[c] == LONG -> max(LONG, max_ttl[c]) : limit[c])
 #define guard (!on(D11_guard_is_limit) -> max_ttl[c] : \
                (on(D11_limit_from_list) -> own_limit : stored_limit))
@@ -54,10 +51,10 @@ active [2] proctype client() {
        reach(granted_after_short_guard, age < LONG);
        reach(long_lease_after_raise, is_raising && key_left == LONG) }
   :: d_step { ttl[c] > LONG -> ttl[c] = LONG }
-  :: d_step { !is_old(c) && !is_raising && is_covered(0) && is_covered(1) -> max_ttl[c] = SHORT }
-  :: d_step { !is_old(c) && !is_raising && is_ready(0) && is_ready(1) ->
+  :: d_step { !is_raising && is_covered(0) && is_covered(1) -> max_ttl[c] = SHORT }
+  :: d_step { !is_raising && is_ready(0) && is_ready(1) ->
        limit[c] = SHORT; stored_limit = SHORT }
-  :: d_step { has_limit(0, SHORT) && has_limit(1, SHORT) && max_ttl[0] == max_ttl[1] ->
+  :: d_step { limit[0] == SHORT && limit[1] == SHORT && max_ttl[0] == max_ttl[1] ->
        is_raising = true }
   :: d_step { is_raising -> limit[c] = LONG; stored_limit = LONG }
   :: d_step { is_raising && may_lengthen -> max_ttl[c] = LONG }

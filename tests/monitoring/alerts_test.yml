@@ -7,6 +7,7 @@ tests:
   - interval: 10s
     input_series:
       - {series: 'redlock_quorum{job="app",instance="a"}', values: '2x720'}
+      - {series: 'redlock_voters{job="app",instance="a"}', values: '3x300 2x4 3x414'}
       - {series: 'redlock_node_up{job="app",instance="a",node="n1"}', values: '1x720'}
       - {series: 'redlock_node_up{job="app",instance="a",node="n2"}', values: '1x720'}
       - {series: 'redlock_node_up{job="app",instance="a",node="n3"}', values: '1x720'}
@@ -28,9 +29,11 @@ tests:
   - interval: 10s
     input_series:
       - {series: 'redlock_quorum{job="app",instance="a"}', values: '2x60'}
+      - {series: 'redlock_voters{job="app",instance="a"}', values: '2x60'}
       - {series: 'redlock_node_votes{job="app",instance="a",node="n1"}', values: '1x60'}
       - {series: 'redlock_node_votes{job="app",instance="a",node="n2"}', values: '1x60'}
       - {series: 'redlock_quorum{job="app",instance="b"}', values: '1x60'}
+      - {series: 'redlock_voters{job="app",instance="b"}', values: '1x60'}
       - {series: 'redlock_node_votes{job="app",instance="b",node="n1"}', values: '1x60'}
     promql_expr_test:
       - {expr: 'count(ALERTS{alertstate="firing"})', eval_time: 9m, exp_samples: []}
@@ -53,6 +56,7 @@ tests:
   - interval: 10s
     input_series:
       - {series: 'redlock_quorum{job="app",instance="a"}', values: '2x60'}
+      - {series: 'redlock_voters{job="app",instance="a"}', values: '2x36 1x23'}
       - {series: 'redlock_node_up{job="app",instance="a",node="n1"}', values: '1x60'}
       - {series: 'redlock_node_up{job="app",instance="a",node="n2"}', values: '1x60'}
       - {series: 'redlock_node_up{job="app",instance="a",node="n3"}', values: '0x60'}

@@ -65,10 +65,5 @@ TEST(a_queue_entry, is_not_read_from_other_text) {
   }
 }
 
-TEST(a_wakeup_from_an_earlier_version, names_the_base_without_the_hints) {
-  const std::string message = hinted_base("web-1") + " 1 0 0 0 key";
-  EXPECT_EQ(read_wakeup(message).value().base, entry_base);
-}
-
 }  // namespace
 }  // namespace redlock::protocol

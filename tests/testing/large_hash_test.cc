@@ -1,11 +1,6 @@
 // The scripts read only part of a large hash (E8). These tests compare their decisions with the
 // whole hash, and count what they read.
-//
-// With REDLOCK_RELEASED_SCRIPTS set to the script folder of 20a68ef, some clients run those
-// scripts.
 
-#include <cstdlib>
-#include <fstream>
 #include <random>
 #include <sstream>
 
@@ -13,21 +8,6 @@
 
 namespace redlock::testing {
 namespace {
-
-const char* released_folder() { return std::getenv("REDLOCK_RELEASED_SCRIPTS"); }
-
-std::string released_script(const std::string& name) {
-  std::ifstream file(std::string(released_folder()).append("/").append(name));
-  EXPECT_TRUE(file.is_open()) << name;
-  constexpr std::string_view include = "-- include ";
-  std::string text;
-  for (std::string line; std::getline(file, line);) {
-    const std::size_t at = line.find(include);
-    text +=
-        at == std::string::npos ? line + '\n' : released_script(line.substr(at + include.size()));
-  }
-  return text;
-}
 
 struct a_large_hash : scripts {
   struct verdict {
@@ -55,19 +35,8 @@ struct a_large_hash : scripts {
     return v;
   }
 
-  // Clients named 'e' are of the earlier release.
   bool succeeds(const script_client& who, const protocol::script_call& call) {
-    command words = who.complete(call);
-    if (who.name == 'e' && call.what == script::acquire) {
-      static const std::string text = released_script("acquire_entry.lua");
-      words[1] = text;
-      words[7] = call.options.sets_flag && who.mode == "w" ? "1" : "";
-      words[8] = who.base() + who.owner;
-    } else if (who.name == 'e') {
-      static const std::string text = released_script("release_entry.lua");
-      words = {"EVAL", text, "1", "lock", who.token(), who.base() + who.owner};
-    }
-    const resp_value reply = who.name == 'e' ? send_unchanged(words) : send(words);
+    const resp_value reply = send(who.complete(call));
     EXPECT_NE(reply.is, resp_value::type::error) << reply.text;
     EXPECT_NE(ttl_ms(), -1);
     return reply.is == resp_value::type::integer;
@@ -95,9 +64,7 @@ struct a_large_hash : scripts {
   }
 
   script_client random_client(unsigned seed, int number) {
-    const bool is_released = released_folder() != nullptr && one_in(2 + seed % 20);
-    script_client who{
-        .name = is_released ? 'e' : 'a', .mode = one_in(6) ? "w" : "r", .number = number};
+    script_client who{.name = 'a', .mode = one_in(6) ? "w" : "r", .number = number};
     who.owner = one_in(1 + seed % 7 * 5) ? std::to_string(random() % 20).append(": %") : "job";
     if (who.mode == "r" && seed % 3 == 0 && one_in(2)) who.owner.clear();
     return who;
@@ -142,7 +109,7 @@ struct a_large_hash : scripts {
 
 TEST_F(a_large_hash, admits_the_same_clients_as_a_full_scan) {
   int indexed = 0;
-  for (unsigned seed = 0; seed < (released_folder() != nullptr ? 1000U : 60U); ++seed) {
+  for (unsigned seed = 0; seed < 60; ++seed) {
     random.seed(seed);
     send({"DEL", "lock"});
     for (int step = 1; step < 240 || !clients.empty(); ++step) {
@@ -212,7 +179,7 @@ TEST_F(a_large_hash, costs_little_work_and_leaves_nothing_behind) {
   }
 }
 
-TEST_F(a_large_hash, has_its_index_ignored_once_an_older_client_has_added_an_entry) {
+TEST_F(a_large_hash, has_its_index_ignored_if_the_summary_does_not_confirm_it) {
   for (int i = 1; i <= 200; ++i) hold({{'a', "r", "job", 1, i}});
   const script_client old = writer('e', "job");
   const std::string value = std::to_string((now + 5s) / 1ms).append(" w ").append(old.token());

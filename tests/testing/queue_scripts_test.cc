@@ -225,25 +225,6 @@ TEST_F(scripts, a_waiter_trades_its_reserved_slot_for_the_first_place) {  // W7
   EXPECT_EQ(reply.free_permits, core::bit_of(1));
 }
 
-// The scripts of 0.2 and 0.3 take an entry's hints for a part of its base.
-TEST_F(scripts, a_reservation_with_hints_is_used_up_by_its_waiter) {
-  const std::string later = std::to_string(now / 1ms + 100);
-  const std::string first = "~" + reader('d').base().append(script_client::hints);
-  const std::string second = "~" + reader('e').base().append(script_client::hints);
-  send({"HSET", "lock", "!", "+", "~r", later + " f " + first + second});
-  send({"PEXPIRE", "lock", "100"});
-  EXPECT_EQ(take_turn(reader('d')), yes);
-  EXPECT_EQ(send({"HGET", "lock", "~r"}).text, later + " f " + second);
-  EXPECT_EQ(take_turn(reader('e')), yes);
-  EXPECT_EQ(send({"HGET", "lock", "~r"}).text, "");
-}
-
-TEST_F(scripts, a_polling_waiter_finds_a_reservation_with_its_hints) {
-  send({"SET", "lock", "~" + bob.base().append(script_client::hints) + ".0@", "PX", "100"});
-  EXPECT_EQ(join(carol), refused);
-  EXPECT_EQ(join(bob), absent);
-}
-
 TEST_F(scripts, a_release_wakes_no_second_waiter_past_a_reservation) {  // W13
   hold({alice});
   join(bob);

@@ -21,10 +21,8 @@ end
 
 local place, was_queued = enqueue(KEYS[2], ARGV[1], ARGV[2])
 local held, bits = redis.pcall('GET', KEYS[1]), was_queued and 2 or 0
--- Is it reserved for this polling waiter? Earlier versions leave the entry's hints behind the base.
-local reserved_for = type(held) == 'string' and string.match(held, '^~(%x+)%.0@$')
-if reserved_for and  -- \
-  string.sub(reserved_for, 1, BASE_DIGITS) == string.sub(ARGV[1], 1, BASE_DIGITS) then
+-- Is it reserved for this polling waiter?
+if held == '~' .. string.sub(ARGV[1], 1, BASE_DIGITS) .. '.0@' then
   return {enqueue(KEYS[2], ARGV[1], RETURNS_TURN), 0, 0, bits}
 elseif type(held) == 'string' or (not held and place == 0) then
   return {place, held and string.sub(held, 1, TOKEN_BYTES_MAX) or 0,  -- \

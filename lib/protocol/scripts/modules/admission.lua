@@ -145,9 +145,7 @@ local function withdraw_reservations(lock, base)
   for field, reservation in pairs(lock.reservations) do
     local bases = reservation.token
     local from, to = string.find(bases, '~' .. base, 1, true)
-    -- Earlier versions leave the hints of a queue entry behind its base.
-    local others = from and
-      string.sub(bases, 1, from - 1) .. string.match(bases, '^%x*(.*)', to + 1)
+    local others = from and string.sub(bases, 1, from - 1) .. string.sub(bases, to + 1)
     if others == '' then
       delete_entry(lock, reservation)
     elseif others then

@@ -155,7 +155,7 @@ local function refresh(lock, owner)
 end
 
 -- A hash of readers needs no index to admit a reader or refuse a plain writer. It is read whole as
--- it outgrows unindexed_max, but not each time that an older client has erased its index.
+-- it outgrows unindexed_max, but not each time that a larger one is found without an index.
 local function is_sample_enough(lock, request)
   if string.find(lock.summary, '^[+p]') then return false end  -- writers, waiters or permits
   -- An owner that writes or re-enters must find its other entries.
