@@ -58,7 +58,7 @@ struct standalone_asio_traits {
   static constexpr bool can_post = !::asio::execution::is_executor<Executor>::value ||
                                    ::asio::can_require<const Executor&, never_blocking>::value;
 
-  // Whether other threads may post to the context. Older versions have no public way to ask.
+  // Whether other threads may post to the context. Older Asio has no public way to ask.
   static bool does_locking([[maybe_unused]] execution_context& context) {
 #if !defined(ASIO_HAS_THREADS)
     return false;

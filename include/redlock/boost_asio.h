@@ -59,7 +59,7 @@ struct boost_asio_traits {
       !::boost::asio::execution::is_executor<Executor>::value ||
       ::boost::asio::can_require<const Executor&, never_blocking>::value;
 
-  // Whether other threads may post to the context. Older versions have no public way to ask.
+  // Whether other threads may post to the context. Older Asio has no public way to ask.
   static bool does_locking([[maybe_unused]] execution_context& context) {
 #if !defined(BOOST_ASIO_HAS_THREADS)
     return false;

@@ -108,7 +108,7 @@ typedef struct redlock_event {
 /// Receives an event, which is valid with its texts until the callback returns.
 typedef void (*redlock_event_callback)(void* context, const redlock_event* event);
 
-/// Returns the library's version, such as "0.4.0". The text is static. Any thread.
+/// Returns the library's version, such as "0.12.0". The text is static. Any thread.
 const char* redlock_version(void);
 
 /// Returns a status code's name, such as "held_by_other". The text is static. Any thread.

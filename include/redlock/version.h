@@ -7,7 +7,7 @@
 #include "redlock/detail/export.h"
 
 /// The version of these headers.
-#define REDLOCK_VERSION "0.11.0"
+#define REDLOCK_VERSION "0.12.0"
 
 namespace redlock {
 

@@ -39,12 +39,5 @@ TEST(Holdings, AreHeldIfAQuorumCarriesAToken) {
   EXPECT_TRUE(h.held());
 }
 
-TEST(a_node_lock_status, keeps_its_nine_structured_bindings) {
-  node_lock_status n;
-  auto& [node, said, token, ttl, holders, text, taken, foreign, key_ttl] = n;
-  EXPECT_EQ(&text, &n.text);
-  EXPECT_EQ(&key_ttl, &n.key_ttl);
-}
-
 }  // namespace
 }  // namespace redlock

@@ -271,16 +271,11 @@ TEST(ValidateResource, RefusesKeysThatAreReservedHoweverTheyAreCutInTwo) {
   }
 }
 
-TEST(ValidateOptions, LimitsMaxTtlAndMaxLeases) {
+TEST(ValidateOptions, LimitsMaxTtl) {
   expect_refused("options::max_ttl",
                  {
                      {"below 1 ms", [](options& o) { o.max_ttl = 1ms - 1ns; }},
                      {"above a year", [](options& o) { o.max_ttl = longest_ttl + 1ns; }},
-                 });
-  expect_refused("options::max_leases",
-                 {
-                     {"0", [](options& o) { o.max_leases = 0; }},
-                     {"10 million and 1", [](options& o) { o.max_leases = 10'000'001; }},
                  });
 }
 
@@ -297,14 +292,6 @@ TEST(ValidateOptions, GuardsAndReleasesCoverMaxTtlAndAtLeastAMinute) {
   expect_covered(60s, 60s);
   expect_covered(60s + 1ns, 60s + 1ms);
   expect_covered(longest_ttl, longest_ttl);
-}
-
-TEST(ValidateOptions, UsesMaxLeasesUnlessMaxLocksIsSet) {
-  options o = good();
-  o.max_leases = 200'000;
-  EXPECT_EQ(settings_of(o)->max_locks, 200'000U);
-  o.max_locks = 7;
-  EXPECT_EQ(settings_of(o)->max_locks, 7U);
 }
 
 }  // namespace

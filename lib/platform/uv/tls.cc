@@ -155,7 +155,7 @@ bool require_name(SSL& session, const std::string& name) noexcept {
   if (is_ip_address(name)) return X509_VERIFY_PARAM_set1_ip_asc(expected, name.c_str()) == 1;
 #if OPENSSL_VERSION_NUMBER >= 0x40000000L
   // By default, OpenSSL 4 takes only well-formed host names. Certificates also have others, such as
-  // "*.example.com", "Redis Server" or "a", which earlier versions compare like any name.
+  // "*.example.com", "Redis Server" or "a", which OpenSSL 3 compares like any name.
   X509_VERIFY_PARAM_set1_host_input_validation(expected,
                                                [](const char*, std::size_t) { return 1; });
 #endif

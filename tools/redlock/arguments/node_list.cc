@@ -49,7 +49,7 @@ std::vector<endpoint> node_list(const std::vector<std::string>& given) {
   }
   std::vector<endpoint> nodes;
   for (std::size_t i = 0; i < given.size(); ++i) {
-    // Released versions took one URI for each --node, so its commas need no encoding.
+    // If a --node is a single URI, its commas need no encoding.
     const auto single = uri_with_comma(given[i]);
     const auto more =
         single ? std::vector{*single} : nodes_in(fmt::format("--node {}", i + 1), given[i]);

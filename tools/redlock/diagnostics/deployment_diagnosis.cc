@@ -146,8 +146,7 @@ class deployment_diagnosis {
     const detail::owner_table& table = poll_.table;
     add(severity::weak, "unlisted_witnesses", entry_.name(),
         fmt::format("lists {} of the {} Sentinels that monitor the group; clients find the others, "
-                    "unless they are older than 0.4.0, or start beside an isolated Sentinel that "
-                    "has forgotten its peers",
+                    "unless they start beside an isolated Sentinel that has forgotten its peers",
                     listed, table.group_size),
         std::string(list_all_sentinels));
     for (const witness_report& w : poll_.discovered) {

@@ -26,7 +26,7 @@ std::string fix_for_lower_limit(std::int64_t limit_s, std::int64_t old_ttl_s) {
           : fmt::format("keep max_ttl, lower all TTLs to {} s or less, and wait {} s; only then",
                         minute_s, old_ttl_s);
   return fmt::format(
-      "{0} set max_ttl to {1} s on all clients, upgrade them to 0.7.0, and wait {2} s; then "
+      "{0} set max_ttl to {1} s on all clients, upgrade them to 0.11.0, and wait {2} s; then "
       "repeat this check with --max-ttl {1}s",
       start, limit_s, std::min(old_ttl_s, minute_s));
 }
