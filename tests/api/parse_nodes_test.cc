@@ -42,19 +42,16 @@ TEST(a_node_list, may_have_any_usual_separator_quotes_and_encoding) {
   }
   EXPECT_EQ(parsed({"\xFF\xFEx\0,\0y\0", 8}), "<x:6379><y:6379>");
   EXPECT_EQ(parsed("unix:/a unix:/b; c:1"), "<unix:/a><unix:/b><c:1>");
-  EXPECT_EQ(parsed("u:p@a:1 v:q@b:2"), "<u|p|a:1><v|q|b:2>");
+  EXPECT_EQ(parsed("u:p@a:1 u:p@b:2"), "<u|p|a:1><u|p|b:2>");
 }
 
 TEST(a_node_list, keeps_the_meaning_that_it_has_in_released_versions) {
   const example table[] = {
-      {"redis://u:1;a b'\"@a:1,b:2", "<u|1;a b'\"|a:1><b:2>"},
+      {"redis://u:1;a b'\"@a:1,redis://b:2", "<u|1;a b'\"|a:1><b:2>"},
       {"redis://u:p?db=1@a:1", "<u|p?db=1|a:1>"},
       {"u:1 x@a:1", "<u|1 x|a:1>"},
       {"unix:/my dir/a;b's#,unix://u:p q@/c", "<unix:/my dir/a;b's#><u|p q|unix:/c>"},
-      {"a:1,u:p@b:2,:q@c", "<a:1><u|p|b:2><|q|c:6379>"},
-      {"redis://u:p@a:1,v:q@b:2", "<u|p|a:1><v|q|b:2>"},
       {"redis://u:p@a,u:p@b", "<u|p|a:6379><u|p|b:6379>"},
-      {"redis://127.0.0.1:1,u@b:2", "<127.0.0.1:1><u||b:2>"},
       {"[::1],[fe80::1%251]", "<[::1]:6379><[fe80::1%251]:6379>"},
       {"redis:1,valkey:2,my_host.", "<redis:1><valkey:2><my_host.:6379>"}};
   for (const auto& [list, nodes] : table) EXPECT_EQ(parsed(list), nodes) << list;
@@ -69,23 +66,115 @@ TEST(a_node_list, may_end_in_a_comment_after_several_uris) {
   EXPECT_EQ(parsed("redis://:p# q@a:1,redis://b:2# c"), "<|p# q|a:1><b:2>");
 }
 
-TEST(a_node_list, has_no_comment_anywhere_else) {
-  const example table[] = {{"redis://a:1# c", "<a:1><c:6379>"},
-                           {"a:1,b:2# c", "<a:1><b:2><c:6379>"},
-                           {"redis://a:1,b:2# c", "<a:1><b:2><c:6379>"},
-                           {"redis://a:1 redis://b:2# c", "<a:1><b:2><c:6379>"},
-                           {"redis://a:1,redis://b:2 d# c", "<a:1><b:2><d:6379><c:6379>"},
-                           {"redis://a:1,valkey://b:2# c", "<a:1><b:2><c:6379>"},
-                           {"redis://a:1,redis://b:2#x c", "<a:1><b:2><c:6379>"},
-                           {"redis://a:1,redis://b:2# c1", "<a:1><b:2><c1:6379>"},
-                           {"redis://a:1,redis://b:2# c.d", "<a:1><b:2><c.d:6379>"},
-                           {"redis://a:1,redis://b:2# c,d", "<a:1><b:2><c:6379><d:6379>"},
-                           {"redis://a:1,redis://b:2# \nc", "<a:1><b:2><c:6379>"},
-                           {"redis://a:1,redis://b:2# redis://c:3", "<a:1><b:2><c:3>"}};
+void expect_refusal(std::string_view list, std::string_view cause) {
+  const std::string result = parsed(list);
+  EXPECT_NE(result.find(cause), result.npos) << list << " gives " << result;
+  EXPECT_EQ(result.find("Zq"), result.npos) << list << " gives " << result;
+}
+
+TEST(an_entry_without_a_scheme, must_not_differ_from_any_other) {
+  const example table[] = {{"rediss://a", "TLS"},
+                           {"a?tls=1", "TLS"},
+                           {"redis://u:Zq@127.0.0.1:1", "login"},
+                           {"redis://Zq@127.0.0.1:1", "login"},
+                           {"u:Zq@127.0.0.1:1", "login"},
+                           {"redis://a/2", "database"},
+                           {"a/2", "database"},
+                           {"unix:/a?db=2", "database"},
+                           {"redis://a?durable=1", "parameters"},
+                           {"a?ttl_limit=10s", "parameters"},
+                           {"a?fence_retention=1h", "parameters"},
+                           {"a?restart_guard=0", "parameters"},
+                           {"redis+sentinel://a/g", "a Sentinel group or a cluster"},
+                           {"redis+cluster://a?votes=1", "a Sentinel group or a cluster"}};
+  for (const auto& [odd, cause] : table) {
+    for (const std::string gap : {",", ", ", ";", " ", "\n"}) {
+      for (const std::string& list :
+           {odd + gap + "b" + gap + "c", "b" + gap + odd + gap + "c", "b" + gap + "c" + gap + odd,
+            "[\"b\"" + gap + "'" + odd + "']"}) {
+        expect_refusal(list, "has no scheme");
+        expect_refusal(list, cause);
+      }
+    }
+  }
+  for (const char* list : {"u:Zq@a:1 v:Zq@b:2", "redis://u:Zq@a:1,u:Zq2@b:2", "a,b?password=Zq",
+                           "redis://a,b,rediss://c", "a/1,b/2", "/run/a.sock,b/2"}) {
+    expect_refusal(list, "has no scheme");
+  }
+}
+
+TEST(an_entry_without_a_scheme, is_refused_with_the_full_form) {
+  const example table[] = {
+      {"rediss://u:Zq@a,b,c",
+       "rediss://u:PASSWORD@a:6379,rediss://u:PASSWORD@b:6379,rediss://u:PASSWORD@c:6379"},
+      {"redis://a,b,c/2", "redis://a:6379/2,redis://b:6379/2,redis://c:6379/2"},
+      {"a:1,b:2?ttl_limit=10s", "redis://a:1?ttl_limit=10s,redis://b:2?ttl_limit=10s"},
+      {"redis+sentinel://a?master=g&addr=b:1,c:2", "addr=c:2"},
+      {"redis+cluster://a,b?votes=1,c:2", "redis://c:2"}};
+  for (const auto& [list, form] : table) expect_refusal(list, form);
+}
+
+TEST(the_entries_of_a_list, may_differ_if_all_have_a_scheme_and_need_none_if_they_agree) {
+  const example table[] = {
+      {"a,b,c", "<a:6379><b:6379><c:6379>"},
+      {"redis://a:1/0?protocol=3,b:2,/s", "<a:1><b:2><unix:/s>"},
+      {"a:1/2?durable=1,redis://b:2?db=2&durable=true", "<a:1 db2 durable><b:2 db2 durable>"},
+      {"rediss://u:p@a:1,redis://b:2/3,unix:/s", "<tls u|p|a:1><b:2 db3><unix:/s>"}};
   for (const auto& [list, nodes] : table) EXPECT_EQ(parsed(list), nodes) << list;
+}
+
+TEST(an_empty_host, is_refused) {
+  for (const char* list : {"redis://", "rediss://:6379", "redis://:Zq@:1/2", "redis://u:Zq@",
+                           "redis:///2", "valkey://?db=1", "redis://a,redis://,redis://c",
+                           "redis+sentinel://:26379/g", "redis+cluster://?votes=3", ":6379"}) {
+    expect_refusal(list, "the host is missing");
+  }
+}
+
+TEST(an_address_with_a_bus_port, is_refused) {
+  for (const char* list :
+       {"a:7001@17001", "redis://a:7001@17001/0", "[::1]:7001@17001", ":7001@17001",
+        "redis://u:Zq@a:7001@17001", "a:7001@17001,name", "a:7001@17001,b:7002@17002",
+        "a:7001@17001 b:7002@17002", "a:7001,b:7002@17002", "redis+cluster://a:7001@17001?votes=3",
+        "redis+cluster://a:7001,b:7002@17002?votes=3",
+        "redis+cluster://a:7001?addr=b:7002@17002&votes=3"}) {
+    expect_refusal(list, "bus port");
+  }
+  EXPECT_EQ(parsed("u:7001@10.0.0.1,u:7001@1a"), "<u|7001|10.0.0.1:6379><u|7001|1a:6379>");
+}
+
+TEST(a_fragment, may_end_a_uri_that_another_follows) {
+  EXPECT_EQ(parsed("redis://a:1#one,redis://b:2#two\nredis://c:3#"), "<a:1><b:2><c:3>");
+  EXPECT_EQ(parsed("redis-sentinel://a:1#g redis://b:2"), "<sentinel:a:1/g><b:2>");
+}
+
+TEST(any_other_comment, is_refused_since_it_would_become_a_host) {
+  for (const char* list : {"redis://a:1# c",
+                           "a:1,b:2# c",
+                           "a:1,b:2 # c",
+                           "a:1,b:2,#c",
+                           "# c\na:1",
+                           "redis://a:1,b:2# c",
+                           "redis://a:1 redis://b:2# c",
+                           "redis://a:1,redis://b:2 d# c",
+                           "redis://a:1,valkey://b:2# c",
+                           "redis://a:1,redis://b:2#x c",
+                           "redis://a:1,redis://b:2# c1",
+                           "redis://a:1,redis://b:2# c.d",
+                           "redis://a:1,redis://b:2# c,d",
+                           "redis://a:1#c,d",
+                           "redis://a:1,redis://b:2# \nc",
+                           "redis://a:1,redis://b:2# redis://c:3",
+                           "redis://a:1,redis://b:2#,redis://c:3",
+                           "redis://a:1,redis://b:2,# c",
+                           "redis://:Zq@a:1,redis://:Zq@b:2# ask ops@example.com",
+                           "unix:/a# one, two",
+                           "unix:/a# unix:/b",
+                           "redis+sentinel://a/g# redis://b"}) {
+    expect_refusal(list, "comment");
+  }
   EXPECT_NE(parsed("redis://a:1,redis://b:2?password=p# q").find("ambiguous"), std::string::npos);
-  for (const char* list : {"redis://a:1,redis://b:2,# c", "redis://a:1,,redis://b:2# c"})
-    EXPECT_NE(parsed(list).find("the host is missing"), std::string::npos) << list;
+  expect_refusal("redis://a:1,,redis://b:2# c", "the host is missing");
 }
 
 TEST(a_node_uri, may_be_written_as_for_other_clients) {
@@ -93,8 +182,6 @@ TEST(a_node_uri, may_be_written_as_for_other_clients) {
       {"valkey://a:1", "<a:1>"},
       {"VALKEYS://a:1", "<tls a:1>"},
       {"redis+ssl://a:1", "<tls a:1>"},
-      {"redis://", "<localhost:6379>"},
-      {"redis://:p@:1/2", "<|p|localhost:1 db2>"},
       {"redis://:@a:", "<a:6379>"},
       {"redis://u:@a:1/2/#note", "<u||a:1 db2>"},
       {"//a:1", "<a:1>"},

@@ -49,8 +49,8 @@ TEST(a_sentinel_uri, may_be_written_as_other_clients_do) {
 }
 
 TEST(a_comma, after_the_query_of_a_deployment_still_starts_the_next_node) {
-  EXPECT_EQ(parse_nodes("redis+sentinel://a?master=g&addr=b:1,c:2").size(), 2U);
-  EXPECT_EQ(parse_nodes("redis+cluster://a,b?votes=1,c:2,d").size(), 3U);
+  EXPECT_EQ(parse_nodes("redis+sentinel://a?master=g&addr=b:1,redis://c:2").size(), 2U);
+  EXPECT_EQ(parse_nodes("redis+cluster://a,b?votes=1,redis://c:2,redis://d").size(), 3U);
 }
 
 TEST(a_cluster_uri, names_the_seeds_and_the_votes) {

@@ -53,6 +53,7 @@ void parse_credentials(endpoint& e, std::string_view& rest) {
   std::string_view authority = rest.substr(0, rest.find('/'));
   auto user = take_until(authority, '@', true);
   if (!user) return;
+  detail::check_no_bus_port(rest, user->size());
   if (could_end_in_query(*user)) {
     reject_uri("percent-encode '@' in a parameter as %40, and '?' in a password as %3F");
   }
@@ -66,7 +67,11 @@ void check_no_key(std::string_view host) {
 }
 
 void check_host(std::string_view host, bool is_ipv6) {
-  if (host.empty()) reject_uri("the host is missing");
+  if (host.empty()) {
+    reject_uri(
+        "the host is missing, as after an unset variable: write redis://HOST:PORT, with localhost "
+        "for this machine");
+  }
   check_no_key(host);
   std::string_view allowed = "abcdefghijklmnopqrstuvwxyz0123456789.-_:%";
   if (!is_ipv6) allowed.remove_suffix(2);
@@ -82,7 +87,7 @@ void check_host(std::string_view host, bool is_ipv6) {
       "and, except at the start, '-'");
 }
 
-// Only a URI with a scheme may leave the host or the port empty.
+// Only a URI with a scheme may leave the port empty.
 void parse_host(endpoint& e, std::string_view rest, bool has_scheme) {
   if (rest.starts_with('[')) {
     rest.remove_prefix(1);
@@ -104,7 +109,7 @@ void parse_host(endpoint& e, std::string_view rest, bool has_scheme) {
           "there are several ':': put an IPv6 address in brackets, '@' after a password, and "
           "commas between nodes");
     }
-    e.host = host.empty() && has_scheme ? "localhost" : percent_decode(host, "host");
+    e.host = percent_decode(host, "host");
     check_host(e.host, false);
   }
   if (rest.empty() || (rest == ":" && has_scheme)) return;

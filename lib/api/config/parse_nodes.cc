@@ -5,12 +5,14 @@
 #include <cstdlib>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "api/config/deployment_uri.h"
 #include "api/config/uri.h"
 #include "api/messages/connection_string_errors.h"
 #include "platform/uv/saved_text.h"
+#include "redlock/detail/node_entries.h"
 #include "redlock/options.h"
 #include "util/text.h"
 #include "util/user_input.h"
@@ -18,6 +20,7 @@
 namespace redlock {
 namespace {
 
+using detail::node_entry;
 using detail::scheme_prefix;
 using detail::try_uri;
 
@@ -88,6 +91,7 @@ bool is_whole_node(const list_cut& cut) {
 
 void check_no_comma(std::string_view login) {
   if (!has_any(login, ",")) return;
+  if (has_any(login, "@")) detail::check_no_bus_port(login, login.find('@'));
   reject_list(
       "a comma before '@' is ambiguous: write the comma as %2C if it is part of a user name or "
       "password, or start the next node with redis://");
@@ -142,6 +146,29 @@ std::string_view first_uri(std::string_view list) {
   return uri;
 }
 
+[[noreturn]] void reject_comment() {
+  reject_list(
+      "a comment after '#' would be read as a host: put it on a line of its own, outside the list, "
+      "or write the '#' as %23 if it is part of a password or path");
+}
+
+// Refuses `uri`, which `cut` ends, if a '#' in it may begin a comment whose words would be hosts.
+void check_no_comment(std::string_view uri, const endpoint& node, const list_cut& cut) {
+  const std::size_t host = uri.rfind('@') + 1;
+  // In "redis://a:1# ask ops@example.com", all before the '@' would be a login.
+  if (const std::size_t mark = uri.find("# ");
+      mark < host && try_uri(util::trim_blanks(uri.substr(0, mark))) && !states_port(uri)) {
+    reject_comment();
+  }
+  const std::size_t mark = uri.find('#', host);
+  if (mark == uri.npos || cut.after.empty()) return;
+  const bool has_fragment = mark + 1 < uri.size();
+  if (has_fragment && node.topology == topology::sentinel) return;  // It may name the group.
+  const bool uri_follows = has_any(cut.gap, ",;\n") &&
+                           !scheme_prefix(cut.after.substr(util::leading_quote(cut.after))).empty();
+  if (!uri_follows || (!has_fragment && node.unix_path.empty())) reject_comment();
+}
+
 // The position of the quote that closes the one at the start of `list`. Quotes in a password or
 // path, and nested ones, are passed over.
 std::size_t closing_quote(std::string_view list) {
@@ -172,7 +199,7 @@ std::string_view without_array_brackets(std::string_view list) {
   return util::trim_blanks(list.substr(1, list.size() - 2));
 }
 
-void append_nodes(std::vector<endpoint>& nodes, std::string_view list, int depth) {
+void append_nodes(std::vector<node_entry>& nodes, std::string_view list, int depth) {
   if (depth > quote_depth_max) {
     reject_list("there are too many nested quotes: the limit is " +
                 std::to_string(quote_depth_max));
@@ -190,8 +217,11 @@ void append_nodes(std::vector<endpoint>& nodes, std::string_view list, int depth
       append_nodes(nodes, inner, depth + 1);
       end = closing + quote;
     } else {
+      if (list.starts_with('#')) reject_comment();
       const std::string_view uri = first_uri(list);
-      nodes.push_back(detail::parse_uri(uri));
+      endpoint node = detail::parse_uri(uri);
+      check_no_comment(uri, node, list_cut(list, uri.size()));
+      nodes.push_back({std::move(node), !scheme_prefix(uri).empty()});
       end = uri.size();
     }
     const list_cut cut(list, end);
@@ -208,7 +238,7 @@ bool is_plain_uri_list(std::string_view list) {
     const std::string scheme = util::lower_case(scheme_prefix(uri));
     if (scheme != "redis://" && scheme != "rediss://") return false;
   }
-  std::vector<endpoint> nodes;
+  std::vector<node_entry> nodes;
   try {
     append_nodes(nodes, list, 0);
   } catch (const lock_error&) {
@@ -220,9 +250,8 @@ bool is_plain_uri_list(std::string_view list) {
          !detail::has_password_parameter(last);
 }
 
-// systemd joins a comment in an EnvironmentFile to the value before it. Its words would be taken
-// for hosts. Only a comment that cannot be meant as hosts is removed, since a list that loses a
-// node has other quorums.
+// systemd joins a comment in an EnvironmentFile to the value before it. Only a comment that cannot
+// be meant as hosts is removed, since a list that loses a node has other quorums.
 std::string_view without_comment(std::string_view text) {
   const std::size_t mark = text.rfind("# ");
   if (mark == text.npos) return text;
@@ -235,7 +264,7 @@ std::string_view without_comment(std::string_view text) {
 
 }  // namespace
 
-std::vector<endpoint> parse_nodes(std::string_view list) {
+std::vector<node_entry> detail::parse_entries(std::string_view list) {
   // A shell that reads a UTF-16 file into a variable drops the zero bytes and keeps the mark.
   if ((list.starts_with("\xFF\xFE") || list.starts_with("\xFE\xFF")) &&
       list.find('\0') == list.npos) {
@@ -243,7 +272,7 @@ std::vector<endpoint> parse_nodes(std::string_view list) {
   }
   const std::string text(without_comment(platform::uv::to_utf8(list)));
   detail::reject_foreign_login(without_array_brackets(util::trim_blanks(text)));
-  std::vector<endpoint> nodes;
+  std::vector<node_entry> nodes;
   try {
     append_nodes(nodes, text, 0);
   } catch (const lock_error& e) {
@@ -252,6 +281,10 @@ std::vector<endpoint> parse_nodes(std::string_view list) {
     reject_list("node " + std::to_string(nodes.size() + 1) + ": " + reason_of(e));
   }
   return nodes;
+}
+
+std::vector<endpoint> parse_nodes(std::string_view list) {
+  return detail::nodes_of(detail::parse_entries(list));
 }
 
 options options::from_environment() {
