@@ -2,8 +2,8 @@
 """manual_test.py REDLOCK standalone|sentinel|cluster [TEST…]: executes the manual in a sandbox.
 
 The commands of access.md, runbook.md, procedures.md, sentinel-cluster.md and cli.md run as the
-users that those pages name, and may cause no entry in any ACL LOG, except for doctor's optional
-SENTINEL FLUSHCONFIG. The interpreter is the system's, because that one sees python3-yaml.
+users that those pages name, and may cause no entry in any ACL LOG. The interpreter is the system's,
+because that one sees python3-yaml.
 """
 
 import os
@@ -137,11 +137,7 @@ class TheManual(unittest.TestCase):
         status, release = RUNBOOK["A lock is stuck"]
         self.assertIn("WAITED", self.sh(status.splitlines()[0][2:], nodes_for("watcher")))
         self.sh(release.replace("--force", "--force --yes"), nodes_for("locker"))
-        # The block runs doctor, which tries its one optional permission once on each Sentinel
-        # from Redis 7.0.
-        is_old = "v=6." in subprocess.check_output(["redis-server", "--version"], text=True)
-        tries = 0 if is_old else len(SENTINELS)
-        self.assertEqual(self.denials(), [("sentinel|flushconfig", 1)] * tries)
+        self.assertEqual(self.denials(), [])
 
     def test_the_gates_pass(self) -> None:
         self.sh(REPLICATED["Restart or fail over a master"][0], nodes_for("locker"))

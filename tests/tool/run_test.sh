@@ -309,6 +309,46 @@ it_shows_no_password_of_a_misplaced_or_foreign_connection_string() {
   expect_line "$scratch/exits.err" 'write redis://:PASSWORD@127.0.0.1:1 '
 }
 
+it_compares_the_entries_of_a_list_however_it_is_given() {
+  local a=127.0.0.1:1 b=127.0.0.1:2
+  local advice="has no scheme.* in TLS.*rediss://$a,rediss://$b"
+  REDLOCK_NODES=rediss://$a,$b says ".*$advice" nodes
+  says "--node: .*$advice" nodes --node "rediss://$a,$b"
+  says "--node: .*$advice" nodes --node "rediss://$a" --node="$b"
+  says '--node: .*has no scheme.*login' nodes --node "$a" --node "redis://u:p,q@$b"
+  says "--change-to: .*$advice" doctor --change-to "rediss://$a $b"
+  says "--change-to: .*$advice" doctor --change-to "$a" --change-to "rediss://$b"
+  expect 69 run --node "$a" --node "redis://$b" r -- true
+}
+
+it_hides_passwords_from_the_process_list() {
+  local port first nodes=()
+  for port in $(node_ports); do redis-cli -p "$port" ACL SETUSER u on '>Zq,7' '~*' '&*' +@all; done
+  read -r first port < <(node_ports | xargs)
+  nodes=(--node "redis://u:Zq,7@127.0.0.1:$first?durable=1")
+  for port in $port; do nodes+=("--node=redis://127.0.0.1:$port?durable=1&user=u&pass=Zq%2C7"); done
+  # The job's parent is the watchdog, whose parent is redlock. The outer run has the same two.
+  run --wait 30s outer -- "$redlock" run --wait 30s "${nodes[@]}" r -- sh -c '
+    pid=$PPID
+    for _ in 1 2 3 4; do
+      tr "\0\n" "  " </proc/$pid/cmdline && echo
+      pid=$(sed -n "s/^PPid:.//p" /proc/$pid/status)
+    done' >"$scratch/out"
+  [ "$(grep -c -e '--node \*.* r -- sh' "$scratch/out")" = 4 ] || fail "$(cat "$scratch/out")"
+  ! contains "$scratch/out" Zq || fail "$(cat "$scratch/out")"
+}
+
+has_hidden_both_lists() { tr '\0' ' ' <"/proc/$1/cmdline" | grep -qE -e '--node \*+ --change-to=\*+ $'; }
+
+it_hides_the_passwords_of_sentinels_and_of_a_new_list() {
+  local at
+  at=127.0.0.1:$(node_ports | sed -n 1p)
+  expect 0 "$redlock" fault pause 1
+  "$redlock" doctor --connect-timeout 1m --node-timeout 1m \
+    --node "redis+sentinel://$at/g?sentinel_password=Zq" --change-to="redis://:Zq@$at" &
+  await has_hidden_both_lists $!
+}
+
 it_refuses_a_wrong_command_line() {
   expect 64 run
   expect 64 run r

@@ -6,6 +6,7 @@
 #include <variant>
 
 #include "arguments/command_line.h"
+#include "arguments/process_arguments.h"
 #include "arguments/request.h"
 #include "exit_code.h"
 #include "output/error_text.h"
@@ -42,7 +43,7 @@ struct perform {
 
 int perform_and_report(int argc, char** argv) {
   try {
-    return std::visit(perform{}, parse_command_line(argc, argv));
+    return std::visit(perform{}, parse_command_line(take_arguments(argc, argv)));
   } catch (const failed& e) {
     warn(e.what());
     return e.code();

@@ -384,14 +384,23 @@ class command_line {
 
   void add_doctor() {
     const auto r = std::make_shared<doctor_request>();
+    const auto lists = std::make_shared<strings>();
     subcommand& app =
         add(r, "doctor", "[OPTIONS]", "Check the nodes for unsafe settings and suggest fixes",
-            [this, r] { expect_no_words(); });
+            [this, r, lists] {
+              expect_no_words();
+              r->change_to = nodes_in("--change-to", *lists);
+              if (r->rewrite_sentinel_files && !lists->empty()) {
+                refuse("--change-to excludes --rewrite-sentinel-files");
+              }
+            });
     app.footer("Exit status: 0 no unsafe findings; 1 unsafe findings; 64 usage.");
-    app.add_value(
-        "--change-to", "LIST",
-        [r](const std::string& s) { r->change_to = nodes_in("--change-to", s); },
-        "Only check that it is safe to roll out this node list");
+    app.add_values(
+        "--change-to", "LIST", [lists](const std::string& s) { lists->push_back(s); },
+        "Only check that it is safe to roll out this node list; repeatable, like --node");
+    app.add_flag("--rewrite-sentinel-files", r->rewrite_sentinel_files,
+                 "Check that each Sentinel can save its configuration file; the rewrite discards "
+                 "edits that it has not loaded, and can change the file's mode");
     add_guards(app, r->nodes);
     add_max_ttl(app, r->nodes);
   }
@@ -631,8 +640,7 @@ class command_line {
 
 }  // namespace
 
-request parse_command_line(int argc, const char* const* argv) {
-  const strings all(argv + std::min(argc, 1), argv + argc);
+request parse_command_line(const std::vector<std::string>& all) {
   const auto mark = std::find(all.begin(), all.end(), "--");
   const bool has_mark = mark != all.end();
   return command_line(strings(all.begin(), mark), has_mark,

@@ -3,12 +3,15 @@
 #ifndef REDLOCK_TOOLS_COMMAND_LINE_H
 #define REDLOCK_TOOLS_COMMAND_LINE_H
 
+#include <string>
+#include <vector>
+
 #include "arguments/request.h"
 
 namespace redlock::tool {
 
-// Throws failed(exit_code::usage).
-[[nodiscard]] request parse_command_line(int argc, const char* const* argv);
+// `all` are the words after the program's name. Throws failed(exit_code::usage).
+[[nodiscard]] request parse_command_line(const std::vector<std::string>& all);
 
 }  // namespace redlock::tool
 

@@ -144,8 +144,7 @@ void add_node_options(subcommand& app, node_words& to) {
       "--node", "URI", [&to](const std::string& s) { to.uris.push_back(s); },
       fmt::format("Node as redis[s]://[user:password@]host[:port][/db], "
                   "redis[s]+sentinel://..., redis[s]+cluster://..., or a list; "
-                  "repeatable. All clients must list the same nodes, and other local users can "
-                  "read a password here (default: {})",
+                  "repeatable. All clients must list the same nodes (default: {})",
                   nodes_variable));
   add_text(app, "--password-file", "FILE", to.password_file,
            "Read the password from the first line of FILE, unless the URI has one");

@@ -4,32 +4,46 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cstdlib>
 #include <optional>
 
 #include "exit_code.h"
 #include "output/text.h"
+#include "redlock/detail/node_entries.h"
 #include "redlock/failure.h"
 
 namespace redlock::tool {
 namespace {
 
 // The value as one URI, if its user name, password or socket path contains a comma.
-std::optional<endpoint> uri_with_comma(const std::string& value) {
+std::optional<detail::node_entry> uri_with_comma(const std::string& value) {
   const auto has = [](const std::string& text, char c) { return text.find(c) != text.npos; };
   if (value.ends_with(',')) return {};
   try {
-    const endpoint e(value);
+    detail::node_entry entry = detail::parse_entry(value);
+    const endpoint& e = entry.node;
     const std::string login = e.username + e.password;
     const bool has_scheme = value.find("://") != value.npos;
     const bool in_login = has(login, ',') && (has_scheme || !has(login, '@'));
     const bool in_path =
         value.starts_with("unix:") && has(e.unix_path, ',') && !has(e.unix_path, ':');
-    if (has(value, ',') && (in_login || in_path)) return e;
+    if (has(value, ',') && (in_login || in_path)) return entry;
   } catch (const lock_error&) {
     // It may be a list; otherwise the list parser reports the cause.
   }
   return {};
+}
+
+// If a value is a single URI, its commas need no encoding. Throws lock_error.
+std::vector<detail::node_entry> entries_in(const std::string& value) {
+  const auto single = uri_with_comma(value);
+  return single ? std::vector{*single} : detail::parse_entries(value);
+}
+
+[[noreturn]] void refuse_value(const std::string& option, const lock_error& e) {
+  throw failed(exit_code::usage,
+               fmt::format("{}: {}", option, printable_message(e.why().message())));
 }
 
 }  // namespace
@@ -47,23 +61,34 @@ std::vector<endpoint> node_list(const std::vector<std::string>& given) {
   } catch (const lock_error& e) {
     throw failed(exit_code::usage, printable_message(e.why().message()));
   }
-  std::vector<endpoint> nodes;
-  for (std::size_t i = 0; i < given.size(); ++i) {
-    // If a --node is a single URI, its commas need no encoding.
-    const auto single = uri_with_comma(given[i]);
-    const auto more =
-        single ? std::vector{*single} : nodes_in(fmt::format("--node {}", i + 1), given[i]);
-    nodes.insert(nodes.end(), more.begin(), more.end());
-  }
-  return nodes;
+  return nodes_in("--node", given);
 }
 
-std::vector<endpoint> nodes_in(const std::string& option, const std::string& list) {
+std::vector<endpoint> nodes_in(const std::string& option, const std::vector<std::string>& values) {
+  std::vector<detail::node_entry> entries;
+  for (std::size_t i = 0; i < values.size(); ++i) {
+    try {
+      const auto more = entries_in(values[i]);
+      entries.insert(entries.end(), more.begin(), more.end());
+    } catch (const lock_error& e) {
+      refuse_value(fmt::format("{} {}", option, i + 1), e);
+    }
+  }
   try {
-    return parse_nodes(list);
+    return detail::nodes_of(entries);
   } catch (const lock_error& e) {
-    throw failed(exit_code::usage,
-                 fmt::format("{}: {}", option, printable_message(e.why().message())));
+    refuse_value(option, e);
+  }
+}
+
+bool may_have_password(const std::string& value) {
+  try {
+    // Other clients take a lone name before the '@' for the password.
+    return std::ranges::any_of(entries_in(value), [](const detail::node_entry& e) {
+      return !(e.node.username + e.node.password + e.node.sentinel_password).empty();
+    });
+  } catch (const lock_error&) {
+    return true;
   }
 }
 

@@ -16,8 +16,12 @@ inline constexpr const char* nodes_variable = "REDLOCK_NODES";
 // Throws failed(exit_code::usage), saying which node is wrong and never a password.
 [[nodiscard]] std::vector<endpoint> node_list(const std::vector<std::string>& given);
 
-// The nodes in `list`, the value of `option`, written as in the variable. Throws as node_list().
-[[nodiscard]] std::vector<endpoint> nodes_in(const std::string& option, const std::string& list);
+// The one list that all `values` of a repeated `option` make. Throws as node_list().
+[[nodiscard]] std::vector<endpoint> nodes_in(const std::string& option,
+                                             const std::vector<std::string>& values);
+
+// Whether such a value has a login, or is invalid and so could have one.
+[[nodiscard]] bool may_have_password(const std::string& value);
 
 }  // namespace redlock::tool
 

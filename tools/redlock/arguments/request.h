@@ -95,6 +95,7 @@ struct nodes_request {
 struct doctor_request {
   options nodes;
   std::vector<endpoint> change_to;  // empty: diagnose the nodes
+  bool rewrite_sentinel_files = false;
   bool json = false;
 };
 

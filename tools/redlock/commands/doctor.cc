@@ -80,7 +80,8 @@ bool any_allows_failover(const vote_map& map, const std::vector<node_report>& ma
   return false;
 }
 
-examination examine_nodes(const options& o) {
+examination examine_nodes(const doctor_request& r) {
+  const options& o = r.nodes;
   auto trial = std::async(std::launch::async, try_as_new_client, o);
   auto shared_names = std::async(std::launch::async, find_shared_names, o);
   const std::vector<topology_poll> polls_by_entry = poll_entries(o, poll_scope::replicas);
@@ -96,7 +97,8 @@ examination examine_nodes(const options& o) {
   for (std::size_t entry = 0; entry < o.nodes.size(); ++entry) {
     std::ranges::move(diagnose_deployment(o.nodes[entry], polls_by_entry[entry]),
                       std::back_inserter(found));
-    findings_and_notes memory = diagnose_witness_memory(o, entry, polls_by_entry[entry]);
+    findings_and_notes memory =
+        diagnose_witness_memory(o, entry, polls_by_entry[entry], r.rewrite_sentinel_files);
     std::ranges::move(memory.findings, std::back_inserter(found));
     remark += memory.notes;
     replica_diagnosis replicas = diagnose_replicas(o, entry, polls_by_entry[entry]);
@@ -156,7 +158,7 @@ examination examine_change(const doctor_request& r) {
 }  // namespace
 
 int doctor(const doctor_request& r) {
-  auto [all, remark] = r.change_to.empty() ? examine_nodes(r.nodes) : examine_change(r);
+  auto [all, remark] = r.change_to.empty() ? examine_nodes(r) : examine_change(r);
   add_guards_that_are_off(all, r.nodes);
   const bool colours = ::isatty(STDOUT_FILENO) != 0 && std::getenv("NO_COLOR") == nullptr;
   print(r.json ? findings_json(all) : findings_text(all, remark, colours));

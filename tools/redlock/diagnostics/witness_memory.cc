@@ -41,15 +41,19 @@ save_attempt try_to_save(const options& o, std::size_t entry, const server_addre
   }
 }
 
-findings_and_notes check_sentinels(const options& o, std::size_t entry, const topology_poll& s) {
+findings_and_notes check_sentinels(const options& o, std::size_t entry, const topology_poll& s,
+                                   bool may_rewrite) {
   std::vector<server_address> all;
   for (const auto* const some : {&s.witnesses, &s.discovered}) {
     for (const witness_report& w : *some) {
       if (w.error.empty()) all.push_back(w.at);
     }
   }
-  std::vector<save_attempt> attempts(all.size());
-  in_parallel(all.size(), [&](std::size_t i) { attempts[i] = try_to_save(o, entry, all[i]); });
+  std::vector<save_attempt> attempts(
+      all.size(), {.doubt = "--rewrite-sentinel-files checks it; see docs/access.md"});
+  if (may_rewrite) {
+    in_parallel(all.size(), [&](std::size_t i) { attempts[i] = try_to_save(o, entry, all[i]); });
+  }
 
   findings_and_notes result;
   std::map<std::string, std::vector<std::string>> by_doubt;
@@ -109,10 +113,10 @@ findings_and_notes check_cluster(const options& o, std::size_t entry, const topo
 }  // namespace
 
 findings_and_notes diagnose_witness_memory(const options& o, std::size_t entry,
-                                           const topology_poll& s) {
+                                           const topology_poll& s, bool may_rewrite) {
   if (o.nodes[entry].topology == topology::standalone) return {};
   const bool is_cluster = o.nodes[entry].topology == topology::cluster;
-  return is_cluster ? check_cluster(o, entry, s) : check_sentinels(o, entry, s);
+  return is_cluster ? check_cluster(o, entry, s) : check_sentinels(o, entry, s, may_rewrite);
 }
 
 }  // namespace redlock::tool

@@ -8,10 +8,10 @@
 
 namespace redlock::tool {
 
-// Has each Sentinel of `o.nodes[entry]` rewrite its configuration file, or asks each node of a
-// cluster for its version. Other findings report a server that does not answer.
+// Has each Sentinel of `o.nodes[entry]` rewrite its configuration file if it `may_rewrite`, or asks
+// each node of a cluster for its version. Other findings report a server that does not answer.
 [[nodiscard]] findings_and_notes diagnose_witness_memory(const options& o, std::size_t entry,
-                                                         const topology_poll& s);
+                                                         const topology_poll& s, bool may_rewrite);
 
 }  // namespace redlock::tool
 
