@@ -75,12 +75,14 @@ class Upkeep(Site):
                              (self.work / master.name / "tls.crt").read_text())
 
     def as_operator(self, master: Master, script: str) -> str:
-        """Sets SERVER to a URI of admin.env. In production it has no port, which matters to
-        redis-cli, so an option supplies the port instead."""
+        """Splits a URI of admin.env into SERVER and the login. In production it has no port, which
+        matters to redis-cli, so an option supplies the port instead."""
         nodes = self.sh(self.as_user("admin", 'echo "$REDLOCK_NODES"')).strip().split(",")
         uri = nodes[self.masters.index(master)].replace(f":{master.port}?", "?")
         script = script.replace("redis-cli ", f"redis-cli -p {master.port} ")
-        return self.sh(shlex.join(["env", f"SERVER={uri}", "timeout", "100", "sh", "-ec", script]))
+        scheme, user, password, rest = re.fullmatch(r"(\w+://)(\w+):(.*)@(.*)", uri).groups()
+        variables = f"SERVER={scheme}{rest}", f"ADMIN={user}", f"REDISCLI_AUTH={password}"
+        return self.sh(shlex.join(["env", *variables, "timeout", "100", "sh", "-ec", script]))
 
     def test_a_revoked_password_stays_refused_through_renewals_and_repeated_steps(self) -> None:
         old = {user: self.password_of(user) for user in ("locker", "admin")}

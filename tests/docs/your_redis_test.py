@@ -125,7 +125,6 @@ class ASharedServer(OnASite):
 class AHostedServer(OnASite):
     def test_the_check_shows_the_hidden_fields_and_both_remedies_give_a_lock(self) -> None:
         check, minutely = BLOCKS["A hosted server"]
-        check = check.replace("redis-cli", "redis-cli --no-auth-warning")
         self.assertRegex(self.site.sh(check)[1], "(?s)run_id.*maxmemory_policy.*master_replid")
         self.site.hide("master_replid", "second_repl_offset", "maxmemory_policy")
         self.assertRegex(self.site.sh(check)[1], r"\Arun_id:\w+\s*\Z")
