@@ -35,7 +35,7 @@ TEST(the_tool, works_with_its_defaults_over_tls_at_a_round_trip_of_300_ms) {
     list += (list.empty() ? "rediss://" : ",rediss://") + path.name();
   }
   const std::string flags = " --no-restart-guard --tls-ca " + signer.file();
-  EXPECT_TRUE(tool(list, "run --fence a b" + flags + " -- true").is(0));
+  EXPECT_TRUE(tool(list, "run --fence a --resource b" + flags + " -- true").is(0));
   EXPECT_TRUE(tool(list, "doctor" + flags).is(0, {"the library's default node time-out"}));
   EXPECT_TRUE(tool(list, "acquire c --node-timeout 100ms" + flags)
                   .is(69, {"no reply within 100 ms, and earlier replies took",

@@ -215,6 +215,16 @@ class Routes(InASandbox):
         listening = Path("/proc/net/tcp").read_text()
         self.assertIn(f"0100007F:{ports_in(nodes)[0]:04X} 00000000:0000 0A", listening)
 
+    def test_a_repeated_route_option_cuts_all_of_its_routes_or_none(self) -> None:
+        self.start("-n", "1")
+        a, b, c = (self.ping(self.connect(self.route(name)[0])) for name in "abc")
+        self.assertIn("no route unknown", self.refusal("cut 1 --route c --route unknown"))
+        self.fault("cut 1 --route a --route=b")
+        for connection in a, b:
+            connection.sendall(b"PING\r\n")
+            self.assertTrue(is_silent(connection))
+        self.ping(c)
+
     def test_a_cut_silences_only_its_route_and_servers_until_heal(self) -> None:
         self.start("-n", "2")
         ours, theirs = self.route("a"), self.route("b")

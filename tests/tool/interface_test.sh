@@ -65,7 +65,7 @@ it_finds_a_lock_that_outlasts_a_new_ttl_limit() {
 }
 
 it_locks_without_batching() {
-  answers 75 "$redlock" run --wait 30s --no-batching a b -- "$redlock" run b -- true
+  answers 75 "$redlock" run --wait 30s --no-batching a --resource b -- "$redlock" run b -- true
 }
 
 it_has_the_flags_for_tls_and_sentinels_in_every_command() {

@@ -11,8 +11,10 @@ launcher=(env --default-signal)
 
 # Runs SCRIPT under the lock, in the background and in a fresh directory.
 launch_job() {  # SCRIPT [OPTION...]
+  local wait=--wait
+  if [[ " ${*:2} " = *' --once-per '* ]]; then wait=--wait-for-quorum; fi
   cd "$(mktemp -d -p "$scratch")"
-  "${launcher[@]}" "$redlock" run --wait 30s --kill-after 1h "${@:2}" r -- \
+  "${launcher[@]}" "$redlock" run "$wait" 30s --kill-after 1h "${@:2}" r -- \
     bash -c 'echo $PPID >parent.pid; echo $$ >cmd.pid; '"$1" 2>err &
   holder=$!
 }
@@ -124,16 +126,93 @@ it_takes_a_signal_to_the_parent_of_cmd_as_its_own() {
   expect_exit 143
 }
 
-it_leaves_a_daemon_after_a_normal_exit() {
-  start_job 'trap "exit 0" USR1; setsid "$WORKER" a drain & wait'
+it_leaves_a_daemon_after_a_normal_exit_if_told_to() {
+  start_job 'trap "exit 0" USR1; setsid "$WORKER" a drain & wait' --no-wait-for-children
   await_started a
   send_signal USR1 "$holder"
   expect_exit 0
   expect_untouched a
-  start_job '"$WORKER" a drain & until [ -s a.pid ]; do sleep 0.05; done; exit 3'
+  start_job '"$WORKER" a drain & until [ -s a.pid ]; do sleep 0.05; done; exit 3' \
+    --no-wait-for-children
   expect_exit 3
   expect_untouched a
   expect_ended parent
+  expect 64 "$redlock" run --wait-for-children --no-wait-for-children r -- true
+}
+
+it_keeps_the_lock_for_background_work_after_a_success_and_names_it() {
+  start_job '"$WORKER" a drain & (setsid "$WORKER" b drain &)' --quiet
+  await_started a b
+  await contains err --no-wait-for-children
+  expect_line err "worker.sh \($(pid_of a)\)"
+  expect_line err "worker.sh \($(pid_of b)\)"
+  expect_held
+  expect_untouched a
+  expect_untouched b
+  touch finish
+  expect_exit 0
+  expect_ended a b
+  [ "$(wc -l <err)" = 1 ] || fail "$(cat err)"
+}
+
+it_ends_background_work_after_a_failure() {
+  start_job '"$WORKER" a drain & (setsid "$WORKER" b drain &)
+    until [ -s a.pid ] && [ -s b.pid ]; do sleep 0.05; done; exit 3'
+  expect_drain 3 a b
+}
+
+it_reports_no_success_if_a_signal_ends_the_background_work() {
+  local signal
+  for signal in TERM HUP; do
+    start_job 'setsid -f "$WORKER" a'
+    await_started a
+    await test ! -e "/proc/$(pid_of cmd)"
+    send_signal "$signal" "$holder"
+    expect_exit $((128 + $(kill -l "$signal")))
+  done
+}
+
+it_keeps_the_status_of_a_cmd_that_handles_the_signal_that_ends_its_workers() {
+  start_job 'trap "exit 0" TERM; ("$WORKER" a &); "$WORKER" b'
+  await_started a b
+  send_signal TERM "$holder"
+  expect_exit 0
+}
+
+# The job ignores SIGTERM, and keeps a file lock that the next holder must find free.
+start_deaf_job() {
+  local far
+  far=$("$redlock" fault route far)
+  REDLOCK_NODES=$far start_job 'exec 9>alive; flock 9; setsid "$WORKER" a drain & wait' --ttl 3s
+  await_started a
+}
+
+expect_end_before_the_next_holder() {  # EXIT_CODE
+  expect 0 "$redlock" fault cut 1
+  expect 0 "$redlock" run --wait 30s r -- flock -n alive true
+  expect_exit "$1"
+  expect_line a.signals TERM
+}
+
+it_kills_a_job_that_is_cut_off_before_the_next_holder_starts() {
+  start_deaf_job
+  expect_end_before_the_next_holder 74
+}
+
+it_cuts_a_grace_period_short_only_once_the_lease_is_not_renewed() {
+  start_deaf_job
+  send_signal TERM "$holder"
+  await test -s a.signals
+  expect 75 "$redlock" run --wait 4s --node-timeout 20s r -- true  # longer than the TTL
+  ! has_ended a || fail "it was killed under a valid lease"
+  expect_end_before_the_next_holder 74
+}
+
+it_kills_the_job_in_time_in_place_of_a_dead_watchdog() {
+  start_deaf_job
+  signal_descendant KILL "$(pid_of parent)" $$
+  await test -s a.signals
+  expect_end_before_the_next_holder 74
 }
 
 it_signals_cmd_alone_and_terminates_the_workers_that_it_leaves() {
@@ -418,7 +497,7 @@ it_says_that_a_daemon_refuses_a_signal() {
 it_says_that_a_process_has_changed_its_user_before_sigkill() {
   drop_the_right_to_kill
   start_job 'trap "exec \"\$FOREIGN\"" TERM; : >ready; while :; do sleep 0.05; done' \
-    --ttl 3s --kill-after 3s
+    --ttl 9s --kill-after 3s
   await test -e ready
   expect 0 "$redlock" release --force --yes --node-timeout 20s r
   await_started a
@@ -450,7 +529,7 @@ it_says_that_a_process_survives_the_command_of_a_sandbox() {
 
 it_reports_no_process_that_a_signal_is_not_meant_for() {
   drop_the_right_to_kill
-  start_job 'setsid "$FOREIGN" & trap "exit 0" USR1; : >ready; wait'
+  start_job 'setsid "$FOREIGN" & trap "exit 0" USR1; : >ready; wait' --no-wait-for-children
   await_started a
   await test -e ready
   send_signal USR1 "$holder"
@@ -528,7 +607,6 @@ it_leaves_the_keys_for_the_period_of_once_per() {
   send_signal TERM "$holder"
   expect_exit 0
   expect_key_ttl r -2 -2
-  expect_line err '--wait with --once-per'
 }
 
 it_warns_if_once_per_cannot_keep_the_keys() {
@@ -541,10 +619,47 @@ it_warns_if_once_per_cannot_keep_the_keys() {
 
 it_refuses_once_per_with_other_kinds_of_lock() {
   local option
-  for option in other --shared --permits=2 --owner=me --hold-at-least=1s --once-per=366d; do
+  for option in --resource=other --shared --permits=2 --owner=me --hold-at-least=1s \
+    --once-per=366d; do
     exits 64 "$redlock" run --once-per 1h "$option" r -- true || fail "not refused: $option"
     expect_line "$scratch/exits.err" '^redlock: --once-per '
   done
+}
+
+it_refuses_waits_that_repeat_a_job_with_once_per() {
+  local option
+  for option in --wait=1ms --wait=forever --wait-for-quorum={1h,2h,forever}; do
+    exits 64 "$redlock" run --quiet --once-per 1h "$option" r -- true || fail "not refused: $option"
+    expect_line "$scratch/exits.err" "^redlock: .*${option%=*}.* repeat the job"
+  done
+  answers 0 "$redlock" run --once-per 1h --wait 0 --wait-for-quorum 59m r -- true
+}
+
+# The error for a margin that is too long shows the TTL.
+expect_ttl() {  # TEXT OPTION...
+  exits 64 "$redlock" run --stop-margin 1h "${@:2}" r -- true || fail "not refused: $*"
+  expect_line "$scratch/exits.err" "but $1 leaves"
+}
+
+it_chooses_the_ttl_by_the_limits_and_the_period() {
+  expect_ttl '30 s'
+  expect_ttl '30 s' --max-ttl 1h
+  expect_ttl '5 s' --max-ttl 5s
+  expect_ttl '12 s' --node "$REDLOCK_NODES&ttl_limit=12s"
+  expect_ttl '30 s' --once-per 1h
+  expect_ttl '20 s' --once-per 200s
+  expect_ttl '10 s' --once-per 20s
+  expect_ttl '10 s' --once-per 3s
+  expect_ttl '12 s' --once-per 1h --node "$REDLOCK_NODES&ttl_limit=12s"
+  expect_ttl '45 s' --once-per 20s --ttl 45s
+}
+
+it_has_a_default_stop_margin_that_leaves_room_for_any_drift() {
+  answers 0 "$redlock" run --drift-factor 0.5 r -- true
+  start_job 'exec "$WORKER" a' --ttl 5s
+  kill_servers 1
+  expect_exit 74
+  expect_line err '^redlock: losing the lock'
 }
 
 it_is_quiet_only_about_another_holder() {

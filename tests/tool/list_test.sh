@@ -15,7 +15,7 @@ shows() {
 }
 
 it_shows_who_holds_what_and_how_many_wait() {
-  "$redlock" run --wait 30s --ttl 30s one two -- sh -c 'while [ -d "$0" ]; do sleep 0.05; done' "$scratch" &
+  "$redlock" run --wait 30s --ttl 30s one --resource two -- sh -c 'while [ -d "$0" ]; do sleep 0.05; done' "$scratch" &
   await shows '^  one +[^ ]+:[0-9]+ +3/3 +0 +[0-9.]+ s +- +-$' "$redlock" list
   expect_line "$scratch/exits.out" '^  two +[^ ]+:[0-9]+ +3/3 +0 +[0-9.]+ s +- +-$'
   "$redlock" run --client-name web-2 --wait 100s two -- true &
@@ -247,7 +247,7 @@ it_measures_each_number_of_nodes() {
   await shows '^  3 +2 +[0-9.]+ ms +[0-9.]+ ms +[0-9]+ +[0-9]+$' "$redlock" bench --for 100ms
   expect 127 env PATH=/nowhere "$redlock" bench --plot "$scratch/figures.svg"
 
-  local nodes=${REDLOCK_NODES%,*},127.0.0.1:1
+  local nodes=${REDLOCK_NODES%,*},redis://127.0.0.1:1
   REDLOCK_NODES=$nodes exits 0 "$redlock" bench --for 50ms || fail "$(cat "$scratch/exits.err")"
   expect_line "$scratch/exits.err" '127\.0\.0\.1:1: left out: cannot connect: Connection refused$'
   [ "$(wc -l <"$scratch/exits.out")" = 3 ] || fail "$(cat "$scratch/exits.out")"
@@ -260,6 +260,13 @@ it_measures_chosen_sizes_and_names_durable_masters() {
   ! contains "$scratch/exits.err" disks || fail "it calls these masters durable"
   local sizes
   for sizes in '' 0 3, ,3 3-5 x 1,4; do expect 64 "$redlock" bench --sizes "$sizes"; done
+  await shows '^\[\{"nodes":1,[^{]*\{"nodes":2,[^{]*\{"nodes":3,[^{]*$' \
+    "$redlock" bench --sizes '1 , 3' --sizes=2 --for 20ms --json
+  for sizes in '1, 3' '1 3' '1 ,3'; do
+    # shellcheck disable=SC2086  # several words
+    answers 64 "$redlock" bench --sizes $sizes
+    expect_line "$scratch/exits.err" '^redlock: --sizes: .*3,5,7'
+  done
   kill_servers 3
   answers 69 "$redlock" bench --sizes 1,3
   expect_line "$scratch/exits.err" 'has 3, but the nodes that vote allow only 1,2$'

@@ -18,8 +18,8 @@ blames_nobody() {
 it_names_the_ancestor_however_far_away() {
   blames_ancestor a -- "$redlock" run a -- true
   blames_ancestor --client-name web b -- "$redlock" acquire --wait 200ms --node-timeout 20s b
-  blames_ancestor --client-name web c d -- "$redlock" run e -- \
-    env -i REDLOCK_NODES="$REDLOCK_NODES" sh -c '"$0" run d f -- true; exit' "$redlock"
+  blames_ancestor --client-name web c --resource d -- "$redlock" run e -- \
+    env -i REDLOCK_NODES="$REDLOCK_NODES" sh -c '"$0" run d --resource f -- true; exit' "$redlock"
   expect_line "$scratch/exits.err" '^redlock: d: held by web, '
   blames_ancestor --shared g -- "$redlock" run g -- true
   blames_ancestor --permits 2 h -- "$redlock" run --permits 2 h -- \
@@ -45,7 +45,7 @@ it_blames_no_ancestor_for_what_others_hold() {
 
 # The ancestor may not be waiting for the command, so the wait must go on.
 it_says_so_first_in_a_wait_and_still_gets_the_lock() {
-  "$redlock" run --wait 1m --client-name web a -- sh -c '
+  "$redlock" run --wait 1m --no-wait-for-children --client-name web a -- sh -c '
     "$0" run --wait forever a -- touch "$1/done" 2>"$1/err" &
     until [ -s "$1/err" ]; do sleep 0.05; done' "$redlock" "$scratch" &
   await test -e "$scratch/done"

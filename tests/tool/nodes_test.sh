@@ -159,7 +159,8 @@ it_ends_with_69_without_a_quorum() {
   exits 69 nodes --node 127.0.0.1:1 --node 127.0.0.1:2 || fail "$(cat "$scratch/exits.out")"
   expect_line "$scratch/exits.out" '^127\.0\.0\.1:1: cannot connect: Connection refused$'
   # Half of them is no quorum.
-  exits 69 nodes --node "${REDLOCK_NODES%%,*}" --node 127.0.0.1:1 || fail "$(cat "$scratch/exits.out")"
+  exits 69 nodes --node "${REDLOCK_NODES%%,*}" --node redis://127.0.0.1:1 ||
+    fail "$(cat "$scratch/exits.out")"
   expect_line "$scratch/exits.out" '^No new locks: 1 of 2 nodes vote, 2 needed\.$'
 }
 

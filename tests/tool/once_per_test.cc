@@ -96,7 +96,7 @@ TEST_F(once_per_on_masters, outlasts_silent_nodes) {
 }
 
 TEST_F(once_per_on_masters, outlasts_an_outage_that_reaches_into_the_stop_margin) {
-  start("--ttl 12s --stop-margin 7500ms");
+  start("--ttl 15s --stop-margin 7500ms");
   ASSERT_TRUE(masters_.reach_count(key_of("job"), 3));
   refuse();
   end_job();

@@ -31,7 +31,7 @@ double worst_share_without_quorum(const std::vector<episode>& all, const sandbox
       const bool is_harmless = f.verb == fault_verb::disconnect ||
                                (f.verb == fault_verb::delay && f.delay < node_timeout) ||
                                (f.verb == fault_verb::pause && e.end - e.start < node_timeout);
-      if (is_harmless || (!f.route.empty() && f.route != route)) continue;
+      if (is_harmless || (!f.routes.empty() && f.routes.front() != route)) continue;
       const bool forgets = f.verb == fault_verb::kill || f.verb == fault_verb::restart;
       const auto back = e.end + (forgets ? shape.guard + 1s : 0s);
       for (const unsigned n : f.servers) {
@@ -76,8 +76,8 @@ TEST(random_faults, use_all_verbs_and_have_a_text_that_repeats_them) {
       for (const fault& f : e.faults) {
         verbs.insert(f.verb);
         const fault read = fault_in(fault_text(f));
-        EXPECT_EQ(std::tie(read.verb, read.servers, read.route, read.delay),
-                  std::tie(f.verb, f.servers, f.route, f.delay));
+        EXPECT_EQ(std::tie(read.verb, read.servers, read.routes, read.delay),
+                  std::tie(f.verb, f.servers, f.routes, f.delay));
       }
     }
     EXPECT_EQ(verbs.size(), has_routes ? 6U : 3U);

@@ -39,12 +39,12 @@ it_tells_cmd_what_it_holds() {
 }
 
 it_holds_several_resources_or_none() {
-  run --wait 30s b a -- sh -c '"$0" status a b && echo "$REDLOCK_RESOURCE"' "$redlock" >"$scratch/out"
+  run --wait 30s b --resource a -- sh -c '"$0" status a b && echo "$REDLOCK_RESOURCE"' "$redlock" >"$scratch/out"
   expect_line "$scratch/out" '^a$'
   hold :
-  expect 75 run a r z -- true 2>"$scratch/refused"
+  expect 75 run a --resource r --resource z -- true 2>"$scratch/refused"
   expect_line "$scratch/refused" '^redlock: r: held by '
-  "$redlock" run --wait forever a r z -- touch "$scratch/next" &
+  "$redlock" run --wait forever a --resource r --resource z -- touch "$scratch/next" &
   local next=$!
   await exits 0 "$redlock" status a
   send_signal TERM "$holder"
@@ -64,7 +64,7 @@ it_shares_a_lock_with_others_that_ask_for_it_so() {
   rm "$held"
   expect_end 0 "$reader"
   expect 0 run --wait 30s r -- true
-  expect 64 run --shared a b -- true 2>"$scratch/refused"
+  expect 64 run --shared a --resource b -- true 2>"$scratch/refused"
 }
 
 it_lets_as_many_in_as_there_are_permits() {
@@ -87,7 +87,7 @@ it_lets_as_many_in_as_there_are_permits() {
   expect 64 run --permits 2 --fence r -- true 2>"$scratch/refused"
   expect_line "$scratch/refused" '--permits cannot be fenced'
   expect 64 run --permits 65 r -- true 2>"$scratch/refused"
-  expect 64 run --permits 2 a b -- true 2>"$scratch/refused"
+  expect 64 run --permits 2 a --resource b -- true 2>"$scratch/refused"
 }
 
 it_shares_a_lock_with_a_cmd_that_has_the_same_owner() {
@@ -182,7 +182,7 @@ it_ends_cmd_when_the_lock_is_lost() {
   kill_servers 1 3 5
   expect_end 74 "$holder"
   [ -e "$scratch/term" ] || fail "no SIGTERM"
-  expect_line "$scratch/err" 'lost the lock on r: '
+  expect_line "$scratch/err" 'losing the lock on r: '
   if contains "$scratch/err" 'was lost'; then fail "the loss is told twice"; fi
 }
 
@@ -349,6 +349,16 @@ it_hides_the_passwords_of_sentinels_and_of_a_new_list() {
   await has_hidden_both_lists $!
 }
 
+it_runs_no_part_of_a_command_whose_dashes_were_forgotten() {
+  local words
+  for words in 'kubectl exec db' 'ssh -q db' sudo 'kubectl -n prod exec db' '--resource b env'; do
+    # shellcheck disable=SC2086  # several words
+    says 'put -- before the command.*NAME -- CMD.*NAME --resource OTHER -- CMD' \
+      run job $words -- touch "$scratch/never"
+  done
+  [ ! -e "$scratch/never" ] || fail "it ran"
+}
+
 it_refuses_a_wrong_command_line() {
   expect 64 run
   expect 64 run r
@@ -359,7 +369,7 @@ it_refuses_a_wrong_command_line() {
   expect 64 run r --policy none -- true
   expect 64 run r --node 'redis://host:none' -- true
   expect 64 run r --ttl 2m -- true
-  says '--shared is for one RESOURCE, but 2 were given' run --shared a b -- true
+  says '--shared is for one RESOURCE, but 2 were given' run --shared a --resource b -- true
   says '--hold-at-least must be at most --max-hold .1s., but is 2s' \
     run --max-hold 1s --hold-at-least 2s r -- true
   says 'unknown subcommand walk' walk r -- true

@@ -67,6 +67,10 @@ def numbers_in(name: str) -> list[int]:
     return [int(line) for line in path.read_text().split()] if path.exists() else []
 
 
+def patience_for(options: tuple[str, ...]) -> str:
+    return "--wait-for-quorum=30s" if "--once-per=1h" in options else "--wait=30s"
+
+
 def status_field(pid: int, name: str) -> str:
     lines = Path(f"/proc/{pid}/status").read_text().splitlines()
     return dict(line.split(":", 1) for line in lines)[name].split()[0]
@@ -98,7 +102,8 @@ class Case(unittest.TestCase):
         self.resource = Path(directory.name).name
 
     def run_line(self, *options: str) -> list[str]:
-        return ["redlock", "run", "--wait=30s", "--kill-after=1m", *options, self.resource, "--"]
+        return ["redlock", "run", patience_for(options), "--kill-after=1m", *options, self.resource,
+                "--"]
 
     def spawn(self, line: list[str]) -> subprocess.Popen[bytes]:
         """Starts a session without a terminal."""
@@ -250,7 +255,7 @@ class ScriptCase(Case):
         os.mkfifo("gate")
 
     def job(self, step: str, *options: str, name: str = "") -> str:
-        run = ["redlock", "run", "--wait=30s", *options, self.resource + name]
+        run = ["redlock", "run", patience_for(options), *options, self.resource + name]
         return shlex.join([*run, "--", "sh", "-c", step])
 
     def start_script(self, script: str, shell: str = "sh") -> None:
@@ -350,7 +355,8 @@ class Foreground(ScriptCase):
     def test_ctrl_z_leaves_no_process_suspended(self) -> None:
         # Like pv(1), the worker stops itself some time after Ctrl-Z.
         worker = f"trap 'trap - CONT; kill -STOP $$; {ASK}; exit 0' CONT; sh -c '{IDLE}' & wait"
-        self.start_script(self.job(f"trap : TSTP; sh -c {shlex.quote(worker)}") + "; exit $?")
+        job = self.job(f"trap : TSTP; sh -c {shlex.quote(worker)}", "--no-wait-for-children")
+        self.start_script(job + "; exit $?")
         self.press(CTRL_Z + b"a line\n")
         self.expect_answer()
 
@@ -721,7 +727,7 @@ class StalledOutput(Case):
         self.assertEqual(holder.wait(30), 74)
 
     def test_a_warning_holds_up_neither_the_job_nor_a_signal(self) -> None:
-        line = [*self.run_line("--once-per=1h"), "sh", "-c", IDLE]
+        line = [*self.run_line("--hold-at-least=1h"), "sh", "-c", IDLE]
         process = self.spawn_into(self.full_pipe(), line)
         await_true(is_idle)
         process.terminate()
@@ -731,8 +737,8 @@ class StalledOutput(Case):
     def test_no_thread_blocks_the_signals_of_a_fault(self) -> None:
         names = "SEGV BUS FPE ILL TRAP SYS".split()
         faults = sum(1 << (signal.Signals[f"SIG{name}"] - 1) for name in names)
-        # The warning about --once-per starts the thread that writes to a full pipe.
-        line = ["env", "--block-signal", *self.run_line("--once-per=1h"), "sh", "-c", IDLE]
+        # The warning about --hold-at-least starts the thread that writes to a full pipe.
+        line = ["env", "--block-signal", *self.run_line("--hold-at-least=1h"), "sh", "-c", IDLE]
         process = self.spawn_into(self.full_pipe(), line)
         await_true(is_idle)
 

@@ -229,9 +229,10 @@ it_takes_the_lock_back_if_its_token_cannot_be_written() {
 it_speaks_of_options_and_names_the_resource() {
   answers 64 "$redlock" acquire --ttl 2m r
   expect_line "$scratch/exits.err" '^redlock: r: invalid argument: --ttl is 120 s, above 60 s: '
-  exits 64 "$redlock" run --stop-margin 9s r -- true || fail "a margin that leaves no renewal"
+  exits 64 "$redlock" run --ttl 10s --drift-factor 0.01 --stop-margin 9s r -- true ||
+    fail "a margin that leaves no renewal"
   expect_line "$scratch/exits.err" '^redlock: r: .*--stop-margin of 9 s leaves no room for .*, at most 6564 ms$'
-  exits 64 "$redlock" run --stop-margin 10s r -- true || fail "a margin that leaves no validity"
+  exits 64 "$redlock" run --ttl 10s --stop-margin 10s r -- true || fail "a margin that leaves no validity"
   expect_line "$scratch/exits.err" '^redlock: r: .*--ttl must leave more than 10 s \(--stop-margin\) .*, but 10 s leaves'
   ! contains "$scratch/exits.err" options:: || fail "$(cat "$scratch/exits.err")"
   exits 64 renew r no-token || fail "a token that is none"

@@ -24,6 +24,7 @@
 #include "arguments/duration.h"
 #include "arguments/node_list.h"
 #include "arguments/parser.h"
+#include "arguments/run_times.h"
 #include "exit_code.h"
 #include "output/text.h"
 #include "redlock/detail/key_text.h"
@@ -63,8 +64,7 @@ std::string_view instead_of_flock(const std::string& option) {
       {"-x -e --exclusive", "leave it out, since a lock is exclusive without --shared"},
       {"-c --command", "use -- sh -c 'COMMAND'"},
       {"-u --unlock", "use 'redlock acquire' and 'redlock release'"},
-      {"-o --close",
-       "leave it out, since the command's daemons keep the lock only with --wait-for-children"},
+      {"-o --close", "use --no-wait-for-children"},
       {"-F --no-fork", "leave it out, since redlock must stay to renew the lock"},
       {"--verbose", "leave it out, since run reports why it has no lock unless it has --quiet"},
   });
@@ -88,6 +88,17 @@ std::string once_per_conflict(const run_request& r) {
   if (r.lock.permits != 0) return "--once-per excludes --permits";
   if (!r.owner.empty()) return "--once-per excludes --owner";
   if (r.hold_at_least.count() != 0) return "--once-per excludes --hold-at-least";
+  if (r.lock.wait.count() != 0) {
+    return "--once-per excludes --wait, since each waiting host would repeat the job: use "
+           "--wait-for-quorum to wait out guards and outages";
+  }
+  if (r.wait_for_quorum >= r.once_per) {
+    return fmt::format(
+        "--wait-for-quorum must be shorter than --once-per ({}), or a waiting host can repeat the "
+        "job, but is {}",
+        to_text(r.once_per),
+        r.wait_for_quorum == wait_forever ? "forever" : to_text(r.wait_for_quorum));
+  }
   return {};
 }
 
@@ -104,13 +115,20 @@ std::chrono::nanoseconds parse_ttl_limit(const std::string& s) {
   return limit;
 }
 
+constexpr const char* sizes_form = "write one word with commas, as in --sizes 3,5,7";
+
 std::set<std::size_t> parse_sizes(const std::string& list) {
   std::set<std::size_t> sizes;
   for (std::size_t from = 0; from <= list.size();) {
     const std::size_t to = std::min(list.find(',', from), list.size());
     std::string one = list.substr(from, to - from);
-    one.erase(0, one.find_first_not_of(' '));
-    sizes.insert(parse_number(one, nodes_max));
+    one.erase(0, one.find_first_not_of(" \t"));
+    one.erase(one.find_last_not_of(" \t") + 1);
+    try {
+      sizes.insert(parse_number(one, nodes_max));
+    } catch (const std::invalid_argument& why) {
+      throw std::invalid_argument(fmt::format("{}: {}", why.what(), sizes_form));
+    }
     from = to + 1;
   }
   return sizes;
@@ -170,41 +188,28 @@ class command_line {
   void add_run() {
     const auto r = std::make_shared<run_request>();
     subcommand& app =
-        add(r, "run", "[OPTIONS] RESOURCE... -- CMD [ARGS...]",
-            "Run a command while holding one or more locks", [this, r] {
-              expect_mark(resources_.empty() ? 1 : 0);
-              r->resources = left_over();
-              if (r->resources.empty()) refuse("RESOURCE is missing");
-              if (behind_.empty()) refuse("CMD is missing");
-              const bool has_permits = r->lock.permits != 0;
-              if (r->resources.size() > 1) {
-                if (r->shared) refuse(needs_one_resource("--shared", *r));
-                if (has_permits) refuse(needs_one_resource("--permits", *r));
-              }
-              if (r->shared && has_permits) refuse("--shared excludes --permits");
-              if (r->max_hold.count() != 0 && r->hold_at_least > r->max_hold) {
-                refuse(fmt::format("--hold-at-least must be at most --max-hold ({}), but is {}",
-                                   to_text(r->max_hold), to_text(r->hold_at_least)));
-              }
-              if (r->once_per.count() != 0) finish_once_per(*r);
-              r->command = std::move(behind_);
-            });
+        add(r, "run", "[OPTIONS] RESOURCE -- CMD [ARGS...]",
+            "Run a command while holding one or more locks", [this, r] { finish_run(*r); });
     app.footer(
         "Exit status: CMD's (128+n for signal n); 64 usage; 69 no quorum replied in time;\n"
         "74 lock lost or --max-hold reached; 75 lock held by another client;\n"
         "78 misconfigured nodes; 126 CMD not executable; 127 CMD not found.");
-    add_ttl(app, r->lock.ttl);
+    app.add_value(
+        "--ttl", "DURATION", [this](const std::string& s) { run_times_.ttl = parse_duration(s); },
+        "Expiry of the lock unless renewed (default 30s, or less under --max-ttl, ttl_limit or "
+        "--once-per)");
     add_max_ttl(app, r->nodes);
     add_guards(app, r->nodes);
     add_wait(app, r->lock.wait, "Time to wait for the lock",
              "hosts that start the same job then all run it, in turn");
-    add_wait_for_quorum(app, r->wait_for_quorum,
-                        "keep it shorter than --once-per, or the job can run twice");
+    add_wait_for_quorum(app, r->wait_for_quorum, "it must be shorter than --once-per");
     add_policy(app, r->lock.policy);
     add_label(app, r->label);
-    add_duration(app, "--stop-margin", r->lock.stop_margin,
-                 "Send SIGTERM this long before an unrenewed lease expires; unless it exceeds "
-                 "--kill-after, the job can overlap with the next holder");
+    app.add_value(
+        "--stop-margin", "DURATION",
+        [this](const std::string& s) { run_times_.stop_margin = parse_duration(s); },
+        "Send SIGTERM this long before an unrenewed lease expires; SIGKILL comes by the expiry "
+        "(default: a fifth of the TTL)");
     app.add_flag("--fence", r->lock.fenced,
                  "Pass a fencing token to CMD in REDLOCK_FENCE; it protects only storage that "
                  "rejects lower ones");
@@ -225,9 +230,8 @@ class command_line {
     add_duration(app, "--once-per", r->once_per,
                  "Keep other runs out this long from the start, even if CMD fails, but exit when "
                  "CMD does; keep it well below the schedule's interval");
-    add_duration(
-        app, "--kill-after", r->kill_after,
-        "Grace period between SIGTERM and SIGKILL; after a loss, the next holder may already run");
+    add_duration(app, "--kill-after", r->kill_after,
+                 "Grace period between SIGTERM and SIGKILL, cut short if the lease expires");
     add_duration(app, "--max-hold", r->max_hold,
                  "Terminate the job once it has held the lock this long; 0 means no limit");
     app.add_value(
@@ -239,20 +243,47 @@ class command_line {
                  "unsafe nodes, unless the lock's keys were lost");
     app.add_flag("--signal-command-only", r->signal_command_only,
                  "Forward signals to CMD alone, not to its process group");
-    app.add_flag("--wait-for-children", r->wait_for_children,
-                 "Hold the lock until all descendants of CMD have ended; otherwise its daemons run "
-                 "on without it");
-    add_resources(app);
+    app.add_flag_callback(
+        "--no-wait-for-children", [r] { r->children = child_policy::leave; },
+        "Release the lock when CMD exits, and let its background processes, such as an agent, run "
+        "on without it");
+    app.add_flag_callback(
+        "--wait-for-children", [r] { r->children = child_policy::wait_always; },
+        "Wait for CMD's background processes in silence, and also if CMD fails; by default, a "
+        "failure ends them");
+    add_resources(app,
+                  "Lock this resource too; repeatable. Write a name that starts with a dash as "
+                  "--resource=NAME");
   }
 
-  void finish_once_per(run_request& r) const {
-    if (const std::string why = once_per_conflict(r); !why.empty()) refuse(why);
-    // Keys are never shortened, so the default TTL would outlast a shorter period. A stop margin
-    // may need all of it.
-    if (!chosen().has("--ttl") && r.lock.stop_margin.count() == 0) {
-      r.lock.ttl =
-          std::clamp<std::chrono::nanoseconds>(r.once_per, std::chrono::seconds{1}, r.lock.ttl);
+  void finish_run(run_request& r) {
+    // With any number of bare names, a CMD that has a "--" of its own would run in part.
+    if (has_more_words_than(has_mark_ || resources_.empty() ? 1 : 0)) {
+      refuse(
+          "put -- before the command, right after one RESOURCE, as in 'redlock run NAME -- CMD "
+          "ARGS'; name further locks with --resource, as in 'redlock run NAME --resource OTHER -- "
+          "CMD ARGS'");
     }
+    r.resources = left_over();
+    if (r.resources.empty()) refuse("RESOURCE is missing");
+    if (behind_.empty()) refuse("CMD is missing");
+    const bool has_permits = r.lock.permits != 0;
+    if (r.resources.size() > 1) {
+      if (r.shared) refuse(needs_one_resource("--shared", r));
+      if (has_permits) refuse(needs_one_resource("--permits", r));
+    }
+    if (r.shared && has_permits) refuse("--shared excludes --permits");
+    if (r.max_hold.count() != 0 && r.hold_at_least > r.max_hold) {
+      refuse(fmt::format("--hold-at-least must be at most --max-hold ({}), but is {}",
+                         to_text(r.max_hold), to_text(r.hold_at_least)));
+    }
+    if (chosen().has("--wait-for-children") && chosen().has("--no-wait-for-children")) {
+      refuse("--wait-for-children excludes --no-wait-for-children");
+    }
+    if (r.once_per.count() != 0) {
+      if (const std::string why = once_per_conflict(r); !why.empty()) refuse(why);
+    }
+    r.command = std::move(behind_);
   }
 
   void add_acquire() {
@@ -407,15 +438,19 @@ class command_line {
 
   void add_bench() {
     const auto r = std::make_shared<bench_request>();
-    subcommand& app = add(r, "bench", "[OPTIONS]", "Measure lock latency and throughput",
-                          [this, r] { expect_no_words(); });
+    subcommand& app =
+        add(r, "bench", "[OPTIONS]", "Measure lock latency and throughput", [this, r] {
+          if (!r->sizes.empty() && has_more_words_than(0))
+            refuse(fmt::format("--sizes: {}", sizes_form));
+          expect_no_words();
+        });
     app.footer(
         "Acquires and releases scratch locks on one node, then two, and so on up to all.\n"
         "Exit status: 0 success; 64 usage; 69 no quorum replied in time; 78 misconfigured nodes.");
     add_guards(app, r->nodes);
-    app.add_value(
-        "--sizes", "LIST", [r](const std::string& s) { r->sizes = parse_sizes(s); },
-        "Measure only these numbers of nodes, separated by commas, such as 3,5,7");
+    app.add_values(
+        "--sizes", "LIST", [r](const std::string& s) { r->sizes.merge(parse_sizes(s)); },
+        "Measure only these numbers of nodes, separated by commas, such as 3,5,7; repeatable");
     add_duration(app, "--for", r->span, "Length of each measurement");
     app.add_value(
         "--at-once", "N", [r](const std::string& s) { r->at_once = parse_number(s, 10'000); },
@@ -429,7 +464,8 @@ class command_line {
     const auto r = std::make_shared<sandbox_request>();
     subcommand& app = add(r, "sandbox", "[OPTIONS] [-- CMD [ARGS...]]",
                           "Run a command with throw-away masters", [this, r] {
-                            expect_mark(0);
+                            if (!has_mark_ && has_more_words_than(0))
+                              refuse("put -- before the command");
                             if (!left_over().empty()) refuse("only -- and CMD may follow");
                             if (has_mark_ && behind_.empty()) refuse("CMD is missing");
                             r->command = std::move(behind_);
@@ -470,10 +506,10 @@ class command_line {
 
   void add_fault() {
     const auto r = std::make_shared<fault_request>();
-    const auto route = std::make_shared<std::optional<std::string>>();
+    const auto routes = std::make_shared<strings>();
     subcommand& app =
         add(r, "fault", "[OPTIONS] VERB [ARGS...]", "Inject a fault into the enclosing sandbox",
-            [this, r, route] { finish_fault(*r, *route); });
+            [this, r, routes] { finish_fault(*r, *routes); });
     app.footer(
         "Verbs, where N is the number of a server as the sandbox has printed it:\n"
         "  kill N...            End the servers with SIGKILL\n"
@@ -490,23 +526,23 @@ class command_line {
         "Exit status: 0 it has taken effect; 64 usage, or no sandbox; 69 a server did not start, "
         "or the sandbox has ended; "
         "128+n interrupted by signal n.");
-    app.add_value(
-        "--route", "NAME", [route](const std::string& s) { *route = s; },
-        "Delay, cut or disconnect only this route (default: all routes)");
+    app.add_values(
+        "--route", "NAME", [routes](const std::string& s) { routes->push_back(s); },
+        "Delay, cut or disconnect only this route; repeatable (default: all routes)");
     app.add_value(
         "--seed", "N", [r](const std::string& s) { r->seed = parse_seed(s); },
         "Choose the schedule of random (default: a new one)");
     add_duration(app, "--for", r->span, "Length of random");
   }
 
-  void finish_fault(fault_request& r, const std::optional<std::string>& route) {
+  void finish_fault(fault_request& r, const strings& routes) {
     const strings all = left_over_and_behind();
     if (!all.empty() && all.front() == "random") {
-      if (all.size() > 1 || route) refuse("random takes only --seed and --for");
+      if (all.size() > 1 || !routes.empty()) refuse("random takes only --seed and --for");
       return;
     }
     try {
-      r.one = parse_fault(all, route);
+      r.one = parse_fault(all, routes);
     } catch (const std::invalid_argument& why) {
       refuse(why.what());
     }
@@ -534,6 +570,7 @@ class command_line {
     const auto give = [this, r, finish] {
       finish();
       if constexpr (asks_nodes) use_nodes(r->nodes);
+      if constexpr (std::same_as<Request, run_request>) choose_times(*r, run_times_);
       return request(*r);
     };
     finishers_.emplace(name, give);
@@ -541,10 +578,12 @@ class command_line {
   }
 
   // Named as well, so that a script can pass on a name that begins with a dash: --resource=NAME.
-  void add_resources(subcommand& app) {
+  void add_resources(
+      subcommand& app,
+      const char* about =
+          "Alternative to RESOURCE for names that start with a dash: --resource=NAME") {
     app.add_values(
-        "--resource", "NAME", [this](const std::string& s) { resources_.push_back(s); },
-        "Alternative to RESOURCE for names that start with a dash: --resource=NAME");
+        "--resource", "NAME", [this](const std::string& s) { resources_.push_back(s); }, about);
   }
 
   void check_command(const std::string& name) const {
@@ -554,13 +593,12 @@ class command_line {
     }
   }
 
-  // Whoever forgets the "--" has CMD among the words that are left over.
-  void expect_mark(std::size_t words) const {
-    if (has_mark_) return;
-    for (const auto& word : chosen().remaining()) {
-      if (word.starts_with('-')) return;
-      if (words-- == 0) refuse("put -- before the command");
-    }
+  // Whether more than `most` bare words precede "--" and any unknown option. Those are the start of
+  // CMD if its "--" was forgotten.
+  [[nodiscard]] bool has_more_words_than(std::ptrdiff_t most) const {
+    const strings all = chosen().remaining();
+    const auto option = std::ranges::find_if(all, [](const auto& w) { return w.starts_with('-'); });
+    return option - all.begin() > most;
   }
 
   // Those that were named, and the words before "--".
@@ -632,6 +670,7 @@ class command_line {
   strings behind_;
   node_words nodes_;
   strings resources_;
+  given_times run_times_;
   std::map<std::string, std::function<request()>> finishers_;  // By the name of the subcommand.
   parser parser_{"redlock", "redlock COMMAND [OPTIONS] ...",
                  "Distributed locks on a quorum of Redis masters.",

@@ -14,6 +14,7 @@
 
 #include "exit_code.h"
 #include "faults/fault.h"
+#include "process/job_options.h"
 #include "redlock/options.h"
 #include "sandbox/standalone_masters.h"
 
@@ -33,7 +34,7 @@ struct run_request {
   std::vector<std::string> resources;         // all are locked, or none
   std::vector<std::string> command;
   bool signal_command_only = false;
-  bool wait_for_children = false;
+  child_policy children = child_policy::wait_after_success;
   bool quiet = false;  // about warnings, and a lock that another client holds
   int conflict_exit_code = exit_code::not_acquired;
 };

@@ -160,23 +160,21 @@ int run(const run_request& r) {
                    {.stop_margin = r.lock.stop_margin,
                     .kill_after = r.kill_after,
                     .signal_command_only = r.signal_command_only,
-                    .wait_for_children = r.wait_for_children},
+                    .children = r.children},
                    signals);
   lock_manager locks(telling_of_trouble(r.nodes, r.lock.permits, r.quiet));
 
-  if (!r.quiet && r.lock.wait.count() != 0 && (r.hold_at_least + r.once_per).count() != 0) {
-    warn(fmt::format(
-        "warning: --wait with {} can run the job once on each host, because a waiter gets the lock "
-        "when the hold ends",
-        r.once_per.count() != 0 ? "--once-per" : "--hold-at-least"));
-  }
-
-  const auto period = r.once_per + r.hold_at_least;
-  if (!r.quiet && period.count() != 0 && r.wait_for_quorum >= period) {
-    warn(
-        fmt::format("warning: --wait-for-quorum is not shorter than {}, so a host that waits can "
-                    "repeat the job",
-                    r.once_per.count() != 0 ? "--once-per" : "--hold-at-least"));
+  if (!r.quiet && r.hold_at_least.count() != 0) {
+    if (r.lock.wait.count() != 0) {
+      warn(
+          "warning: --wait with --hold-at-least can run the job once on each host, because a "
+          "waiter gets the lock when the hold ends");
+    }
+    if (r.wait_for_quorum >= r.hold_at_least) {
+      warn(
+          "warning: --wait-for-quorum is not shorter than --hold-at-least, so a host that waits "
+          "can repeat the job");
+    }
   }
 
   const auto acquire = [&](lock_options o) {

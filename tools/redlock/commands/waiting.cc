@@ -52,7 +52,7 @@ std::variant<interrupted, result<lease>> acquire_once(
 }
 
 // Empty unless an ancestor of this process holds the lock. The wait must go on all the same, since
-// the ancestor does not wait for a command in the background.
+// the ancestor may not wait for a command in the background.
 std::string ancestor_text(std::span<const std::string> resources, std::uint32_t permits,
                           const failure& why) {
   if (why.code() != errc::held_by_other) return {};

@@ -62,7 +62,7 @@ std::chrono::milliseconds delay_in(const std::string& word) {
 
 }  // namespace
 
-fault parse_fault(const std::vector<std::string>& words, const std::optional<std::string>& route) {
+fault parse_fault(const std::vector<std::string>& words, const std::vector<std::string>& routes) {
   const auto* const name = std::ranges::find(verb_names, words.empty() ? "" : words.front());
   if (name == verb_names.end()) {
     throw std::invalid_argument(fmt::format(
@@ -70,10 +70,11 @@ fault parse_fault(const std::vector<std::string>& words, const std::optional<std
         fmt::join(verb_names, ", ")));
   }
   fault f{.verb = static_cast<fault_verb>(name - verb_names.begin())};
-  if (route && !is_network_fault(f.verb)) {
+  if (!routes.empty() && !is_network_fault(f.verb)) {
     throw std::invalid_argument("--route is for delay, cut and disconnect");
   }
-  if (route) f.route = route_name(*route);
+  for (const std::string& route : std::set(routes.begin(), routes.end()))
+    f.routes.push_back(route_name(route));
 
   auto next = words.begin() + 1;
   if (f.verb == fault_verb::heal) {
@@ -82,7 +83,7 @@ fault parse_fault(const std::vector<std::string>& words, const std::optional<std
   }
   if (f.verb == fault_verb::route) {
     if (words.size() != 2) throw std::invalid_argument("route needs one NAME");
-    f.route = route_name(*next);
+    f.routes = {route_name(*next)};
     return f;
   }
   if (f.verb == fault_verb::delay) {
@@ -102,19 +103,21 @@ std::string fault_text(const fault& f) {
   std::string text(verb_names.at(static_cast<std::size_t>(f.verb)));
   if (f.verb == fault_verb::delay) text += ' ' + to_text(f.delay);
   for (const unsigned number : f.servers) text += ' ' + std::to_string(number);
-  if (!f.route.empty()) text += (f.verb == fault_verb::route ? " " : " --route ") + f.route;
+  for (const std::string& route : f.routes) {
+    text += (f.verb == fault_verb::route ? " " : " --route ") + route;
+  }
   return text;
 }
 
 fault fault_in(const std::string& text) {
   std::istringstream in(text);
   std::vector<std::string> words(std::istream_iterator<std::string>(in), {});
-  std::optional<std::string> route;
-  if (words.size() > 2 && words[words.size() - 2] == "--route") {
-    route = words.back();
+  std::vector<std::string> routes;
+  while (words.size() > 2 && words[words.size() - 2] == "--route") {
+    routes.push_back(words.back());
     words.resize(words.size() - 2);
   }
-  return parse_fault(words, route);
+  return parse_fault(words, routes);
 }
 
 }  // namespace redlock::tool

@@ -5,7 +5,6 @@
 
 #include <chrono>
 #include <cstdint>
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -26,8 +25,8 @@ enum class fault_verb : std::uint8_t {
 
 struct fault {
   fault_verb verb = fault_verb::heal;
-  std::vector<unsigned> servers = {};  // their numbers, from 1; ascending, and each once
-  std::string route = {};              // to make, or to act on; empty: all routes
+  std::vector<unsigned> servers = {};    // their numbers, from 1; ascending, and each once
+  std::vector<std::string> routes = {};  // the one to make, or those to act on; empty: all
   std::chrono::milliseconds delay{0};
 };
 
@@ -36,10 +35,10 @@ struct fault {
   return v == fault_verb::delay || v == fault_verb::cut || v == fault_verb::disconnect;
 }
 
-// `words` are the verb and its arguments, and `route` is the value of --route. Throws
+// `words` are the verb and its arguments, and `routes` the values of --route. Throws
 // std::invalid_argument with a text for people.
 [[nodiscard]] fault parse_fault(const std::vector<std::string>& words,
-                                const std::optional<std::string>& route);
+                                const std::vector<std::string>& routes);
 
 // The arguments of `redlock fault`, such as "cut 1 2 --route app". No word needs quotes.
 [[nodiscard]] std::string fault_text(const fault& f);

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
 #include <chrono>
 #include <csignal>
 #include <thread>
@@ -51,7 +52,7 @@ std::string fault_injector::apply(const fault& f) {
       for (const unsigned n : f.servers) server_at(n).signal(SIGCONT);
       break;
     case route:
-      return make_route(f.route);
+      return make_route(f.routes.front());
     case delay:
     case cut:
     case disconnect:
@@ -158,12 +159,13 @@ void fault_injector::disturb_routes(const fault& f) {
                  "network faults need a route: start your client with "
                  "REDLOCK_NODES=$(redlock fault route NAME)");
   }
-  if (!f.route.empty() && !routes_.contains(f.route)) {
-    throw failed(exit_code::usage, fmt::format("there is no route {}: this sandbox has {}", f.route,
+  for (const std::string& route : f.routes) {
+    if (routes_.contains(route)) continue;
+    throw failed(exit_code::usage, fmt::format("there is no route {}: this sandbox has {}", route,
                                                fmt::join(names_of(routes_), ", ")));
   }
   for (const auto& [name, ports] : routes_) {
-    if (!f.route.empty() && name != f.route) continue;
+    if (!f.routes.empty() && std::ranges::count(f.routes, name) == 0) continue;
     for (const unsigned n : f.servers) {
       if (f.verb == fault_verb::delay) relays_->set_delay(ports[n - 1], f.delay);
       if (f.verb == fault_verb::cut) relays_->set_cut(ports[n - 1], true);

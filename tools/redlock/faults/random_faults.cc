@@ -66,7 +66,7 @@ fault random_faults::draw_fault() {
   constexpr std::size_t without_routes = 3;
   fault f{.verb = verbs.at(below(shape_.routes.empty() ? without_routes : verbs.size()))};
   if (is_network_fault(f.verb) && below(4) != 0) {
-    f.route = shape_.routes[below(shape_.routes.size())];
+    f.routes = {shape_.routes[below(shape_.routes.size())]};
   }
   if (f.verb == delay) f.delay = between(200ms, 2s);
   return f;
@@ -87,9 +87,9 @@ random_faults::plan random_faults::draw_minority_fault() {
   if (guarded >= minority() || below(5) == 0) return draw_hiccup();
   plan p{{draw_fault()}, between(500ms, 4s)};
   // Another route loses other masters, so that two clients have different majorities.
-  if (const std::string first = p.faults.front().route; !first.empty()) {
+  if (const std::vector<std::string> first = p.faults.front().routes; !first.empty()) {
     const std::string& other = shape_.routes[below(shape_.routes.size())];
-    if (other != first) p.faults.push_back({.verb = fault_verb::cut, .route = other});
+    if (other != first.front()) p.faults.push_back({.verb = fault_verb::cut, .routes = {other}});
   }
   for (fault& f : p.faults) f.servers = some_of(voters, 1, minority() - guarded);
   return p;

@@ -108,13 +108,10 @@ void tree_job::end(int signal) {
   if (!kill_at_) begin_to_end(signal, 0);
 }
 
-void tree_job::kill_by(clock::time_point latest) {
-  kill_at_ = std::min(kill_at_.value_or(latest), latest);
-}
-
 job_state tree_job::update() {
+  const auto until_kill = [this] { return std::min(*kill_at_, kill_limit_) - clock::now(); };
   // Killing comes before reaping, because zombies lead to the groups of their living children.
-  const bool is_stuck = kill_at_ && clock::now() >= *kill_at_ && !kill_all();
+  const bool is_stuck = kill_at_ && until_kill() <= clock::duration::zero() && !kill_all();
   job_state state;
   reap(state);
   const auto is_empty = [this] { return strangers_.empty() ? !has_child() : members().empty(); };
@@ -122,15 +119,14 @@ job_state tree_job::update() {
   if (is_stuck && !is_empty()) note_refusal(SIGKILL, 0);
   state.refused_by = std::exchange(refused_by_, std::nullopt);
   if (!kill_at_) {
-    if (!options_.wait_for_children || is_empty()) state.status = final_status();
+    if (options_.children == child_policy::leave || is_empty()) state.status = final_status();
     return state;
   }
   if (is_empty() || (is_stuck && !waits_for_survivors_)) state.status = final_status();
 
   // SIGKILL is repeated, less and less often, for processes that were forked during a scan.
-  const auto left = *kill_at_ - clock::now();
   state.update_within = std::clamp<clock::duration>(
-      std::chrono::abs(left), std::chrono::milliseconds{1}, std::chrono::seconds{1});
+      std::chrono::abs(until_kill()), std::chrono::milliseconds{1}, std::chrono::seconds{1});
   return state;
 }
 
@@ -147,10 +143,16 @@ std::vector<process> tree_job::members() const {
 // which programs handle and carry on, success counts as a normal exit.
 bool tree_job::was_interrupted(int status) const {
   // Servers reload on SIGHUP, which must not cost the children that we are to wait for.
-  const bool is_reload = stop_request_ == SIGHUP && options_.wait_for_children;
+  const bool is_reload = stop_request_ == SIGHUP && options_.children != child_policy::leave;
   if (WIFSIGNALED(status) || (stop_request_ != 0 && !is_reload)) return true;
   const int code = WEXITSTATUS(status);
   return is_stop_request(code - exit_code::signal_base) || (!forwarded_.empty() && code != 0);
+}
+
+// Whether an orphan's death can change the job's status. By default, CMD judges the signals that it
+// gets, so a service that shuts down in order keeps its status.
+bool tree_job::answers_for_orphans() const {
+  return options_.children == child_policy::wait_always || (status_ && !kill_at_);
 }
 
 // Returns the forwarded signal that cut an orphan's work short, or 0. Other deaths do not count,
@@ -181,7 +183,7 @@ void tree_job::reap(job_state& state) {
     } else if (is_command) {
       on_command_exit(status);
       state.left_children = !kill_at_;
-    } else if (options_.wait_for_children && cut_short_by_ == 0) {
+    } else if (answers_for_orphans() && cut_short_by_ == 0) {
       cut_short_by_ = signal_that_ended(status);
     }
   }
@@ -190,7 +192,12 @@ void tree_job::reap(job_state& state) {
 void tree_job::on_command_exit(int status) {
   if (!kill_at_) catch_up_();
   status_ = status;
-  if (kill_at_ || !was_interrupted(status)) return;
+  if (kill_at_) return;
+  if (!was_interrupted(status)) {
+    if (options_.children == child_policy::wait_always) return;
+    forwarded_.clear();  // CMD has judged them
+    if (status == 0 || options_.children == child_policy::leave) return;
+  }
   if (stop_request_ != 0) {
     return begin_to_end(SIGTERM, group_has_stop_request_ ? stop_request_ : 0);
   }

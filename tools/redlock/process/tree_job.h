@@ -18,9 +18,9 @@ namespace redlock::tool {
 // The watchdog's name in ps(1). It avoids "redlock" so that killing redlock by name spares it.
 inline constexpr const char* watchdog_name = "job-watchdog";
 
-// If CMD exits normally, the job is over at once and may leave daemons behind, unless
-// job_options::wait_for_children is set. If a signal ends CMD, or end() is called, the remaining
-// processes are terminated, and the job is over when the last one has ended.
+// If CMD exits normally, job_options::children decides about the remaining processes. If a signal
+// ends CMD, or end() is called, they are terminated, and the job is over when the last one has
+// ended.
 //
 // REQUIRES: this process is a subreaper. update() reaps all of its children.
 class tree_job final : public job {
@@ -41,8 +41,8 @@ class tree_job final : public job {
   // update() calls `catch_up` before it decides whether CMD's exit ends the rest of the job.
   void before_judging_exit(std::function<void()> catch_up) { catch_up_ = std::move(catch_up); }
 
-  // Cuts the grace period short. REQUIRES: end() was called.
-  void kill_by(clock::time_point latest);
+  // Limits the grace period, now or once the job is ending. Replaces the previous limit.
+  void kill_by(clock::time_point latest) noexcept { kill_limit_ = latest; }
 
   // Stops waiting for processes that we cannot kill, once CMD has ended and SIGKILL is due.
   void give_up_on_survivors() noexcept { waits_for_survivors_ = false; }
@@ -51,6 +51,7 @@ class tree_job final : public job {
   [[nodiscard]] bool is_stranger(const process& p) const;
   [[nodiscard]] std::vector<process> members() const;
   [[nodiscard]] bool was_interrupted(int status) const;
+  [[nodiscard]] bool answers_for_orphans() const;
   [[nodiscard]] int signal_that_ended(int status) const;
   [[nodiscard]] std::optional<int> final_status() const;
   void reap(job_state& state);
@@ -72,6 +73,7 @@ class tree_job final : public job {
   std::function<void()> catch_up_ = [] {};
   std::optional<int> status_;                 // once CMD is reaped
   std::optional<clock::time_point> kill_at_;  // once the job is ending
+  clock::time_point kill_limit_ = clock::time_point::max();
   // When CMD ended before we had a signal to forward, so that we sent SIGTERM of our own accord.
   std::optional<clock::time_point> terminated_at_;
   std::optional<pid_t> refused_by_;  // for the next update()

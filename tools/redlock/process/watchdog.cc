@@ -23,8 +23,6 @@
 namespace redlock::tool {
 namespace {
 
-// After redlock's death, SIGKILL comes at least this long before the lease ends.
-constexpr std::chrono::milliseconds time_to_kill{100};
 // The timeout of poll() does not count the time that the machine is suspended.
 constexpr clock::duration longest_sleep = std::chrono::seconds{1};
 
@@ -59,9 +57,9 @@ signal_route route_through_redlock(pid_t sender) {
   return name == watchdog_name ? signal_route::from_outer_run : signal_route::to_redlock;
 }
 
-void watch_job(pid_t parent, tree_job& tree, clock::time_point deadline,
-               clock::duration stop_margin, watchdog_channel& channel, terminal_listener& listener,
-               signal_queue& signals) {
+void watch_job(pid_t parent, tree_job& tree, clock::time_point deadline, const job_options& options,
+               watchdog_channel& channel, terminal_listener& listener, signal_queue& signals) {
+  const clock::duration stop_margin = options.stop_margin;
   bool expired = false;
   signal_copies copies;
   const auto report = [&](const std::vector<received_signal>& overheard) {
@@ -97,7 +95,8 @@ void watch_job(pid_t parent, tree_job& tree, clock::time_point deadline,
     }
     expired = expired || now >= deadline - stop_margin;
     if (expired || !channel.is_open()) tree.end(SIGTERM);
-    if (!channel.is_open()) tree.kill_by(deadline - time_to_kill);
+    // After redlock's death SIGTERM came at once, so no margin needs sparing.
+    tree.kill_by(channel.is_open() ? options.kill_limit(deadline) : deadline - time_to_kill);
     if (now >= deadline) tree.give_up_on_survivors();
     // These come last, so that a stopped job that must end is told so before it continues.
     for (const auto& signal : to_forward) tree.forward(signal);
@@ -139,7 +138,7 @@ void watchdog_main(pid_t parent, program what, job_options options, watchdog_cha
       channel.send(message_kind::started, command);
       close_all_but({channel.fd(), listener.fd(), signals.fd()});
       tree_job tree(command, options);
-      watch_job(parent, tree, *deadline, options.stop_margin, channel, listener, signals);
+      watch_job(parent, tree, *deadline, options, channel, listener, signals);
     }
     ::_exit(exit_code::ok);
   } catch (const failed& e) {

@@ -14,8 +14,28 @@
 
 #include "exit_code.h"
 #include "output/streams.h"
+#include "output/text.h"
 
 namespace redlock::tool {
+namespace {
+
+constexpr std::chrono::seconds silent_wait{5};
+
+// The living processes below the watchdog. Their arguments are left out, since those may be secret.
+std::string names_of_job() {
+  constexpr std::size_t shown_max = 10;
+  auto all = descendants([](const process& p) { return p.is_child && p.name != watchdog_name; });
+  std::erase_if(all, [](const process& p) { return p.is_child || p.is_zombie; });
+  if (all.empty()) return "its background processes";  // /proc may hide them
+  std::string names;
+  for (std::size_t i = 0; i < std::min(all.size(), shown_max); ++i) {
+    names += fmt::format("{}{} ({})", i == 0 ? "" : ", ", printable(all[i].name), all[i].id);
+  }
+  if (all.size() > shown_max) names += fmt::format(" and {} more", all.size() - shown_max);
+  return names;
+}
+
+}  // namespace
 
 watched_job::watched_job(const program& what, job_options options, signal_queue& signals)
     : options_(options),
@@ -73,13 +93,20 @@ void watched_job::resume() {
 }
 
 // An adopted job is ending already.
-void watched_job::end(int signal) { channel_.send(message_kind::end, signal); }
+void watched_job::end(int signal) {
+  name_children_at_.reset();
+  channel_.send(message_kind::end, signal);
+}
 
 job_state watched_job::update() {
   job_state state = read_reports();
   if (state.status) return state;
   // The socket closes before the watchdog's children become ours, so only its reaping counts.
   if (watchdog_ == 0) return update_adopted();
+  if (state.left_children && options_.children == child_policy::wait_after_success) {
+    name_children_at_ = clock::now() + silent_wait;
+  }
+  name_children_when_due();
 
   // The library does not announce renewals. Polling gets faster as the deadline nears, so that the
   // watchdog learns of a late renewal in time.
@@ -87,7 +114,19 @@ job_state watched_job::update() {
   const auto left = deadline_sent_ - options_.stop_margin - clock::now();
   state.update_within = std::clamp<clock::duration>(
       std::chrono::abs(left) / 16, std::chrono::milliseconds{1}, std::chrono::seconds{1});
+  if (name_children_at_) {
+    state.update_within = std::min(*state.update_within, *name_children_at_ - clock::now());
+  }
   return state;
+}
+
+void watched_job::name_children_when_due() {
+  if (!name_children_at_ || clock::now() < *name_children_at_) return;
+  name_children_at_.reset();
+  warn(fmt::format(
+      "the command has exited, but the lock is still held for {}: if they should run on without "
+      "it, use --no-wait-for-children",
+      names_of_job()));
 }
 
 std::vector<received_signal> watched_job::stop_listening() {
@@ -141,6 +180,7 @@ job_state watched_job::update_adopted() {
     adopted_->end(SIGTERM);
     warn("the watchdog process has died: ending the job");
   }
+  adopted_->kill_by(options_.kill_limit(deadline_()));
   if (clock::now() >= deadline_()) adopted_->give_up_on_survivors();
   job_state state = adopted_->update();
   if (state.status) {

@@ -52,6 +52,7 @@ class watched_job final : public job {
  private:
   void reap();
   void send_deadline();
+  void name_children_when_due();
   [[nodiscard]] job_state read_reports();
   [[nodiscard]] job_state update_adopted();
 
@@ -65,7 +66,8 @@ class watched_job final : public job {
   std::function<clock::time_point()> deadline_;
   clock::time_point deadline_sent_;
   bool expired_ = false;
-  std::vector<process> strangers_;   // our descendants before CMD started
+  std::optional<clock::time_point> name_children_at_;  // while the job goes on without CMD
+  std::vector<process> strangers_;                     // our descendants before CMD started
   std::optional<tree_job> adopted_;  // the job, while we end it in place of a dead watchdog
 };
 
