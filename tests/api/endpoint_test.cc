@@ -229,7 +229,8 @@ std::string from_environment(const char* nodes) {
 
 TEST(Options, ListTheNodesOfTheEnvironment) {
   EXPECT_EQ(from_environment("redis://a"), "a:6379 ");
-  EXPECT_EQ(from_environment(" redis://u:p@a:1 ,\tunix:/b?db=1,redis://c\n"), "a:1 unix:/b c:6379 ");
+  EXPECT_EQ(from_environment(" redis://u:p@a:1 ,\tunix:/b?db=1,redis://c\n"),
+            "a:1 unix:/b c:6379 ");
   const std::string none =
       "invalid argument: REDLOCK_NODES is not set: it lists the nodes, separated by commas";
   EXPECT_EQ(from_environment(nullptr), none);

@@ -43,10 +43,11 @@ class TheTool(unittest.TestCase):
         self.assertIn("75", codes)
         self.assertEqual(re.findall(r"^\| (\d+)", PAGE, re.M), codes)
 
-    def test_every_word_before_the_dashes_is_a_resource(self) -> None:
-        wrong, right = wrong_and_right("kubectl")
-        self.assertEqual(self.sh(wrong), "migrate\n")
-        self.assertEqual(self.sh(right), "kubectl exec db -- migrate\n")
+    def test_further_names_need_an_option_so_a_forgotten_separator_runs_nothing(self) -> None:
+        (several,) = re.findall(r"(?m)^    (redlock run .*--resource.* --) ", PAGE)
+        self.assertEqual(self.sh(f"{several} report"), "report\n")
+        self.assertRegex(self.sh("redlock run job kubectl exec db -- migrate || echo $?"),
+                         r"\Aredlock: put -- .*\n.*\n64\n\Z")
 
     def test_a_skipped_job_lets_the_shell_go_on_unless_both_commands_are_inside(self) -> None:
         wrong, right = wrong_and_right("publish")

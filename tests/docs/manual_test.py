@@ -124,7 +124,7 @@ class TheManual(unittest.TestCase):
         # upkeep_test.py and deploy_test.py have those of the shipped set-ups, except the two
         # that only call apt and kubectl rollout.
         pages = (ACCESS, RUNBOOK, PROCEDURES, REPLICATED, CLI)
-        self.assertEqual([sum(map(len, blocks.values())) for blocks in pages], [4, 8, 21, 4, 4])
+        self.assertEqual([sum(map(len, blocks.values())) for blocks in pages], [4, 8, 21, 4, 5])
 
     def test_a_stuck_lock_is_found_and_released(self) -> None:
         self.hold("nightly/report", "--fence")
@@ -169,7 +169,7 @@ class TheManual(unittest.TestCase):
     def test_the_gate_for_a_ttl_limit_names_a_long_lock(self) -> None:
         (block,) = PROCEDURES["Change the TTL limit"]
         limited = nodes_for("watcher", "ttl_limit=10s")
-        self.hold("brief")
+        self.hold("brief", "--ttl", "10s")
         self.hold("scheduler", "--ttl", "1m")
         said = self.sh(block, nodes_for("watcher"), NEW_LIST=limited)
         self.assertIn("scheduler (", said)
@@ -220,7 +220,8 @@ class TheManual(unittest.TestCase):
             server.set_user("watcher", least + CLUSTER_READS)
         many = " ".join(f"r{number}" for number in range(60))
         watch = f'export REDLOCK_NODES="$WATCHER"; redlock status {many}; redlock list'
-        said = self.sh(f"redlock run {many} -- sh -ec '{watch}'", nodes_for("locker"),
+        names = many.replace(" ", " --resource ")
+        said = self.sh(f"redlock run {names} -- sh -ec '{watch}'", nodes_for("locker"),
                        WATCHER=nodes_for("watcher"))
         self.assertNotIn("no vote", said)
         for server in ALL:
@@ -268,11 +269,10 @@ class TheManual(unittest.TestCase):
             text = re.sub("/usr/(local/)?bin/", "", text)
             return text.replace("/etc/redlock", str(self.scratch))
 
-        (once,), (cron,), _, (steps,) = CLI.values()
+        (once, _), (cron,), _, (steps,) = CLI.values()
         self.assertIn("report", self.sh(local(once), nodes_for("locker")))
         self.assertIn("step-two", self.sh(steps, nodes_for("locker")))
         limited = nodes_for("locker", "ttl_limit=10s")
-        cron = cron.replace("--ttl 30s", "")  # as the page says for such a limit
         self.assertEqual(self.as_cron(cron, limited), "report\n")
         self.assertEqual(self.as_cron(cron, limited), "")
         unit = re.search(r"^ExecStart=((?:.*\\\n)*.*)", page("cli.md"), re.M)[1]

@@ -157,11 +157,12 @@ class AService(OnHosts):
     def test_it_starts_after_the_clock_is_set(self) -> None:
         self.assertIn("time-sync.target", re.search("^After=(.*)", page("cli.md"), re.M)[1].split())
 
-    def test_in_the_background_it_runs_on_every_host_as_the_page_warns(self) -> None:
-        self.assertTrue("must stay in the foreground" in page("cli.md"))
+    def test_in_the_background_it_keeps_the_lock(self) -> None:
         self.program("scheduler", self.BACKGROUND)
-        for _ in range(2):
-            self.assertEqual(self.at_work(self.sh(self.COMMAND)).wait(PATIENCE), 0)
+        service = self.at_work(self.sh(self.COMMAND))
+        self.assertIn("the command has exited", service.stdout.readline())
+        self.expect(self.sh("redlock run scheduler -- echo standby"), 75, "held by")
+        self.expect(service, 0, r"\A\Z")
 
     def test_a_worker_that_outlives_a_crash_does_not_keep_the_lock(self) -> None:
         self.program("scheduler", self.BACKGROUND + "; exit 3")

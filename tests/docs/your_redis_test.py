@@ -154,7 +154,8 @@ class ARestart(unittest.TestCase):
     def measure(self, case: tuple[str, bool]) -> tuple[float, dict[str, int]]:
         """Returns the pause, and for each kind of holder how many of ten have lost their lock."""
         choice, keeps_data = case
-        kinds = {"plain": "", "margin": "--stop-margin 3s --kill-after 2s", "cron": CRON}
+        kinds = {"plain": "--ttl 10s --stop-margin 0", "margin": "--ttl 10s --stop-margin 3s",
+                 "cron": CRON}
         if "ttl_limit" in choice:
             del kinds["cron"]
         with ExitStack() as cleanup:
