@@ -94,11 +94,11 @@ TEST_F(default_timeout, inspects_and_closes_without_the_silent_node) {
 TEST_F(default_timeout, is_the_least_that_suspects_a_silent_node_early) {
   for (const nanoseconds timeout : {501ms, 600ms, 4000ms}) {
     split_the_vote(0ms);
-    lock_manager locks(with_timeout(timeout));
+    lock_manager patient(with_timeout(timeout));
     nodes.advance(1s);
     nodes.delay(2, 5s);
     const nanoseconds before = elapsed();
-    EXPECT_EQ(error_of(locks.acquire("job")), errc::held_by_other);
+    EXPECT_EQ(error_of(patient.acquire("job")), errc::held_by_other);
     EXPECT_LE(elapsed() - before, 200ms);
     nodes.delay(2, 0ms);
     nodes.advance(1min);

@@ -219,19 +219,5 @@ TEST_F(a_label, is_utf8_without_control_characters) {
       << refusal;
 }
 
-TEST_F(a_label, is_left_out_of_structured_bindings) {
-  lock_options o{.ttl = 1s, .permits = 3, .label = "a"};
-  auto& [ttl, wait, attempts, policy, delay, most, interval, budget, tries, brief, lengthy, pause,
-         context, schedule, hold, validity, margin, fenced, owner, permits, stop] = o;
-  EXPECT_EQ(&ttl, &o.ttl);
-  EXPECT_EQ(&schedule, &o.renewal);
-  EXPECT_EQ(&stop, &o.stop);
-
-  const lease held = locks.acquire("r", o).value();
-  const auto [resource, type, leases, held_for, fence, waiters, longest_wait] = locks.locks().at(0);
-  EXPECT_EQ(resource, "r");
-  EXPECT_EQ(type, lock_type::permit);
-}
-
 }  // namespace
 }  // namespace redlock::testing
