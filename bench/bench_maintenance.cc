@@ -54,7 +54,7 @@ cost first_start_unguarded(parameters more) { return first_start(more + "&restar
 
 cost rolling_restart(parameters more) {
   live::masters nodes(3);
-  sleep_for(more.empty() ? 62s : 12s);
+  sleep_for(more.empty() ? 68s : 13s);
   return lock_users(uris_of(nodes, more)).measure([&] {
     for (live::redis_server& node : nodes) {
       node.restart();
@@ -130,11 +130,11 @@ struct row {
 };
 
 // A Sentinel may take 10 s to show the new master's run ID.
-const std::vector<row> rows{{"A standalone master has just started", first_start, 13s},
+const std::vector<row> rows{{"A standalone master has just started", first_start, 14s},
                             {"The same with `restart_guard=0`", first_start_unguarded, 1s},
-                            {"Three standalone masters restart 10 s apart", rolling_restart, 13s},
+                            {"Three standalone masters restart 10 s apart", rolling_restart, 14s},
                             {"A cluster's masters fail over 20 s apart", rolling_failover, 1s},
-                            {"`SENTINEL FAILOVER` of a single group", sentinel_failover, 26s, true},
+                            {"`SENTINEL FAILOVER` of a single group", sentinel_failover, 27s, true},
                             {"A cluster gets its first replicas", first_replicas, 3s},
                             {"`redis-cli --cluster backup`", backup, 3s},
                             {"One of four shards is removed", shard_removal, 3s},

@@ -45,8 +45,8 @@ struct election_options {
   nanoseconds poll_interval = std::chrono::milliseconds{250};
 
   /// The value that observers see while this candidate leads, such as its address: up to 256 bytes
-  /// of any kind. If it is empty, they see options::client_name. The election copies it.
-  std::string_view value = {};
+  /// of any kind. If it is empty, they see options::client_name. The options keep a copy.
+  text_slot value = {};
 };
 
 /// An observer's view of the leader. It is a hint: only lease::held() proves leadership.
@@ -194,8 +194,7 @@ class REDLOCK_API election {
 
   const std::shared_ptr<detail::runtime> runtime_;
   const std::string name_;
-  const std::string value_;
-  const election_options options_;  // its `value` may dangle
+  const election_options options_;
 
   std::atomic<bool> has_campaigned_ = false;
   std::atomic<bool> is_running_ = false;

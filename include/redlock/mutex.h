@@ -68,12 +68,15 @@ class REDLOCK_API mutex {
   /// - `held_by_other`, `no_quorum`, `too_slow`: lock_options::give_up_after has passed.
   /// - `would_deadlock`: called on the thread of options::loop, where try_lock() returns false.
   /// - `lost`, `too_slow`: with an owner, the lock that it would share has ended or is about to.
+  ///   `lost` also means that the lease ended before the call could return.
   void lock();
 
   /// Tries to lock without waiting, but retries a split vote (see lock_options::wait).
   ///
-  /// It returns false if another thread or client has the lock, and on any other failure.
-  /// last_failure() gives the cause.
+  /// It returns false if another thread or client has the lock, and for any other failure but
+  /// those below, such as an outage. last_failure() gives the cause.
+  ///
+  /// Throws: lock_error with `bad_configuration` or `invalid_argument`, which no retry can mend.
   [[nodiscard]] bool try_lock();
 
   /// Like try_lock(), but waits for up to `d`. It does not wait if `d` is 0 or less.
@@ -104,8 +107,10 @@ class REDLOCK_API mutex {
   /// Returns lease::stop_token() while locked, or else a token that can never be stopped.
   [[nodiscard]] std::stop_token stop_token() const noexcept;
 
-  /// Returns lease::fence() while locked with lock_options::fenced, or else 0.
-  [[nodiscard]] std::uint64_t fence() const noexcept;
+  /// Returns lease::fence() while locked, or else 0.
+  ///
+  /// Throws: lock_error with `invalid_argument` if it is locked without lock_options::fenced.
+  [[nodiscard]] std::uint64_t fence() const;
 
   /// Returns the failure of the latest failed call on this object, by any thread.
   [[nodiscard]] std::optional<failure> last_failure() const;
@@ -136,6 +141,7 @@ class REDLOCK_API mutex {
   [[nodiscard]] nanoseconds time_left(wide_time deadline) const;
 
   [[nodiscard]] lock_options options(nanoseconds wait) const;
+  [[nodiscard]] static bool was_taken(const result<void>& tried);
   [[nodiscard]] bool try_for(nanoseconds wait);
   [[nodiscard]] result<void> take(nanoseconds wait);
   [[nodiscard]] result<bool> take_turn(nanoseconds wait);
@@ -144,8 +150,6 @@ class REDLOCK_API mutex {
   lock_manager& locks_;
   const std::string resource_;
   const lock_options options_;
-  const std::string owner_;  // lock_options::owner
-  const std::string label_;  // lock_options::label
 
   mutable std::mutex guard_;  // of all below; never held while a node is asked or user code runs
   std::condition_variable_any turn_ended_;

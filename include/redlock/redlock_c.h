@@ -39,6 +39,9 @@ extern "C" {
 #endif
 #pragma GCC visibility push(default)
 
+/// Makes the compiler warn if a call's result is ignored: the work would then run without the lock.
+#define REDLOCK_MUST_CHECK __attribute__((warn_unused_result))
+
 /// The result of a call. docs/options.md explains the codes that redlock::errc also has.
 typedef enum redlock_status {
   REDLOCK_OK = 0,                  ///< The call succeeded.
@@ -179,6 +182,7 @@ void redlock_cancel_free(redlock_cancel* cancel);
 /// Acquires the lock on a resource of `length` bytes. The caller owns the lease. Any thread.
 ///
 /// `options` choose the wait and the type of lock. They and `cancel` may be NULL.
+REDLOCK_MUST_CHECK
 redlock_status redlock_acquire(redlock_manager* manager, const char* resource, size_t length,
                                const redlock_options* options, const redlock_cancel* cancel,
                                redlock_lease** lease, char** message);
@@ -186,18 +190,21 @@ redlock_status redlock_acquire(redlock_manager* manager, const char* resource, s
 /// Starts redlock_acquire(), and returns at once. Any thread.
 ///
 /// If it returns REDLOCK_OK, `callback` is called exactly once, and otherwise never.
+REDLOCK_MUST_CHECK
 redlock_status redlock_acquire_async(redlock_manager* manager, const char* resource, size_t length,
                                      const redlock_options* options, const redlock_cancel* cancel,
                                      redlock_lease_callback callback, void* context,
                                      char** message);
 
 /// Like redlock_acquire(), for all of 1 to 64 resources or none. Both arrays have `count` items.
+REDLOCK_MUST_CHECK
 redlock_status redlock_acquire_set(redlock_manager* manager, const char* const* resources,
                                    const size_t* lengths, size_t count,
                                    const redlock_options* options, const redlock_cancel* cancel,
                                    redlock_lease** lease, char** message);
 
 /// Starts redlock_acquire_set(), in the way of redlock_acquire_async().
+REDLOCK_MUST_CHECK
 redlock_status redlock_acquire_set_async(redlock_manager* manager, const char* const* resources,
                                          const size_t* lengths, size_t count,
                                          const redlock_options* options,
@@ -215,7 +222,8 @@ int64_t redlock_lease_remaining_ms(const redlock_lease* lease);
 
 /// Returns the fencing token, or 0 without the option `fenced` or for NULL. Any thread.
 ///
-/// A reader, or a lease whose `owner` name was used before, may get an outdated one. Where fences
+/// Your storage must refuse 0, which would pass a check for "not lower" for ever. A reader, or a
+/// lease whose `owner` name was used before, may get an outdated fence. Where fences
 /// matter, use no owner, or a new name for each outermost acquire, retries included.
 uint64_t redlock_lease_fence(const redlock_lease* lease);
 
@@ -292,10 +300,12 @@ redlock_status redlock_election_new(redlock_manager* manager, const char* name, 
 ///
 /// The caller owns the lease, whose fence is the term, and resigns by releasing it. `cancel` may be
 /// NULL.
+REDLOCK_MUST_CHECK
 redlock_status redlock_campaign(redlock_election* election, const redlock_cancel* cancel,
                                 redlock_lease** lease, char** message);
 
 /// Starts redlock_campaign(), in the way of redlock_acquire_async().
+REDLOCK_MUST_CHECK
 redlock_status redlock_campaign_async(redlock_election* election, const redlock_cancel* cancel,
                                       redlock_lease_callback callback, void* context,
                                       char** message);

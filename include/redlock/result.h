@@ -19,7 +19,8 @@ namespace redlock {
 namespace detail {
 
 // True if destroying a T releases something, so that a temporary result<T> must not be tested:
-// `if (locks.acquire("x")) {…}` would hold nothing inside its block.
+// `if (locks.acquire("x")) {…}` would hold nothing inside its block. Such a T can also fail later,
+// and has the members has_failed() and kept_failure().
 template <class T>
 inline constexpr bool gives_back_when_dropped = false;
 
@@ -47,12 +48,21 @@ auto& failure_of(State& state) noexcept {
 /// Unlike those of `std::expected`, and_then(), or_else() and transform() take only an rvalue, so a
 /// variable needs `std::move(r).and_then(f)`. The error type is always `failure`.
 ///
+/// A `result<lease>` also follows its lease. Once that is lost, or its manager has closed, the
+/// result tests false, and error() says why. After a release it stays true. has_value() tells only
+/// whether the lease was granted, and the lease stays accessible.
+///
 /// Reading a value or error that it does not contain aborts the process with a message, in release
 /// builds too. Only value() throws instead.
 ///
 /// Thread safety: as for `T`.
 template <class T>
 class [[nodiscard]] result {
+  static constexpr bool has_lease = detail::gives_back_when_dropped<T>;
+  // A reference into a temporary would outlive the lease, whereas a value lives as long as its
+  // name.
+  using taken = std::conditional_t<has_lease, T, T&&>;
+
  public:
   using value_type = T;        ///< The type of a success.
   using error_type = failure;  ///< The type of an error.
@@ -68,17 +78,20 @@ class [[nodiscard]] result {
   result(errc code) noexcept : state_(std::in_place_index<1>, code) {}  // NOLINT
 
   /// True for a success.
-  [[nodiscard]] bool has_value() const noexcept { return state_.index() == 0; }
+  [[nodiscard]] bool has_value() const& noexcept { return state_.index() == 0; }
 
-  /// Same as has_value().
-  explicit operator bool() const& noexcept { return has_value(); }
+  /// Same as has_value(), but also false for a lease that is lost or whose manager has closed.
+  explicit operator bool() const& noexcept {
+    if constexpr (has_lease) return has_value() && !detail::value_of(state_).has_failed();
+    return has_value();
+  }
 
   /// Deleted for a temporary `result<lease>`, which would release the lock before the block that it
   /// guards. Keep it in a variable: `if (auto lease = locks.acquire("x")) {…}`.
-  explicit operator bool() && requires detail::gives_back_when_dropped<T>
-  = delete;
-  explicit operator bool() const&& requires detail::gives_back_when_dropped<T>
-  = delete;
+  explicit operator bool() const&& requires has_lease = delete;
+
+  /// Deleted for a temporary `result<lease>`, like the test above.
+  bool has_value() const&& requires has_lease = delete;
 
   /// Returns the value. Requires: has_value().
   T& operator*() & noexcept { return detail::value_of(state_); }
@@ -87,13 +100,19 @@ class [[nodiscard]] result {
   const T& operator*() const& noexcept { return detail::value_of(state_); }
 
   /// Returns the value as an rvalue. Requires: has_value().
-  T&& operator*() && noexcept { return std::move(detail::value_of(state_)); }
+  taken operator*() && noexcept { return std::move(detail::value_of(state_)); }
 
   /// Accesses a member of the value. Requires: has_value().
-  T* operator->() noexcept { return &detail::value_of(state_); }
+  T* operator->() & noexcept { return &detail::value_of(state_); }
 
   /// Accesses a member of the value. Requires: has_value().
-  const T* operator->() const noexcept { return &detail::value_of(state_); }
+  const T* operator->() const& noexcept { return &detail::value_of(state_); }
+
+  /// Accesses a member of a temporary's value. Requires: has_value().
+  T* operator->() && noexcept requires(!has_lease) { return &detail::value_of(state_); }
+
+  /// Deleted for a temporary `result<lease>`, whose lock would end with the expression.
+  const T* operator->() const&& requires has_lease = delete;
 
   /// Returns the value, or throws lock_error.
   [[nodiscard]] T& value() & { return check(), detail::value_of(state_); }
@@ -102,7 +121,7 @@ class [[nodiscard]] result {
   [[nodiscard]] const T& value() const& { return check(), detail::value_of(state_); }
 
   /// Returns the value as an rvalue, or throws lock_error.
-  [[nodiscard]] T&& value() && { return check(), std::move(detail::value_of(state_)); }
+  [[nodiscard]] taken value() && { return check(), std::move(detail::value_of(state_)); }
 
   /// Returns a copy of the value, or `otherwise` for a failure.
   template <class U>
@@ -117,14 +136,14 @@ class [[nodiscard]] result {
                        : static_cast<T>(std::forward<U>(otherwise));
   }
 
-  /// Returns the failure. Requires: has_value() is false.
-  [[nodiscard]] const failure& error() const& noexcept { return detail::failure_of(state_); }
+  /// Returns the failure. Requires: the result tests false.
+  [[nodiscard]] const failure& error() const& noexcept { return error_in(state_); }
 
-  /// Returns the failure. Requires: has_value() is false.
-  [[nodiscard]] failure& error() & noexcept { return detail::failure_of(state_); }
+  /// Returns the failure. Requires: the result tests false.
+  [[nodiscard]] failure& error() & noexcept { return error_in(state_); }
 
-  /// Returns the failure as an rvalue. Requires: has_value() is false.
-  [[nodiscard]] failure&& error() && noexcept { return std::move(detail::failure_of(state_)); }
+  /// Returns the failure as an rvalue. Requires: the result tests false.
+  [[nodiscard]] failure&& error() && noexcept { return std::move(error_in(state_)); }
 
   /// Returns `f(T&&)`, which must be a result, or passes the failure on.
   template <class F>
@@ -167,6 +186,15 @@ class [[nodiscard]] result {
   }
 
  private:
+  template <class State>
+  static auto error_in(State& state) noexcept -> decltype(detail::failure_of(state)) {
+    if constexpr (has_lease) {
+      const T* const granted = std::get_if<0>(&state);
+      if (granted != nullptr && granted->has_failed()) return granted->kept_failure();
+    }
+    return detail::failure_of(state);
+  }
+
   void check() const {
     if (!has_value()) detail::throw_lock_error(detail::failure_of(state_));
   }

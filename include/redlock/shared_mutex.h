@@ -74,13 +74,13 @@ class REDLOCK_API shared_mutex {
   /// Tries to lock for reading. It waits and fails like mutex::try_lock_for().
   template <class Rep, class Period>
   [[nodiscard]] bool try_lock_shared_for(const std::chrono::duration<Rep, Period>& d) {
-    return share(mutex::saturated(d)).has_value();
+    return mutex::was_taken(share(mutex::saturated(d)));
   }
 
   /// Tries to lock for reading. It waits and fails like mutex::try_lock_until().
   template <class Clock, class Duration>
   [[nodiscard]] bool try_lock_shared_until(const std::chrono::time_point<Clock, Duration>& t) {
-    return share(alone_.until(t)).has_value();
+    return mutex::was_taken(share(alone_.until(t)));
   }
 
   /// Releases this thread's read lock.

@@ -31,11 +31,12 @@
 /// is:
 /// - The failure of the acquire. `f` was not called.
 /// - The value or failure that `f` returned, if the lease was still held right afterwards. No
-///   conflicting lease was then held while `f` ran. A failed release is not reported, since the
-///   work was done under the lock and the keys expire with their TTL.
-/// - `lost`, or `shut_down` if the manager was closed, if the lease had ended when `f` returned.
-///   The return value is dropped, since another client may have held the lock while `f` ran. The
-///   effects of `f` remain, even a commit, so a blind retry can do the work twice.
+///   conflicting lease was then held while `f` ran. An unconfirmed release is not reported, since
+///   the work was done under the lock and the keys expire with their TTL.
+/// - `lost` if the lease had ended when `f` returned, or if its release found its keys gone, and
+///   `shut_down` if the manager was closed. The return value is dropped, since another client may
+///   have held the lock while `f` ran. The effects of `f` remain, even a commit, so a blind retry
+///   can do the work twice.
 ///
 /// An exception from `f` goes to the caller. The lease is then released without waiting for the
 /// nodes, and a loss is not reported.
@@ -50,6 +51,7 @@
 
 #include <concepts>
 #include <functional>
+#include <optional>
 #include <stop_token>
 #include <type_traits>
 #include <utility>
@@ -108,23 +110,23 @@ struct guarded<result<R>> {
 template <class F>
 using guarded_result = typename guarded<std::remove_cvref_t<guarded_returned<F>>>::type;
 
-// The lease had ended when f returned.
-[[nodiscard]] inline failure why_ended(const lease& l) {
-  auto why = l.why();
-  return why ? std::move(*why) : failure(errc::lost);
+// Releases the lease after its work. Returns a failure if it may not have covered all of that work.
+[[nodiscard]] inline std::optional<failure> finish_work(lease& l) {
+  if (!l.held()) return l.why().value_or(errc::lost);
+  result<void> released = l.release();
+  if (released || released.error() != errc::lost) return {};
+  return std::move(released).error();
 }
 
 template <class F>
 guarded_result<F> guarded_call(lease& l, F&& f, const std::stop_token& callers = {}) {
   if constexpr (std::is_void_v<guarded_returned<F>>) {
     guarded_invoke(std::forward<F>(f), l, callers);
-    if (!l.held()) return why_ended(l);
-    static_cast<void>(l.release());
+    if (auto loss = finish_work(l)) return *std::move(loss);
     return {};
   } else {
     guarded_result<F> r = guarded_invoke(std::forward<F>(f), l, callers);
-    if (!l.held()) return why_ended(l);
-    static_cast<void>(l.release());
+    if (auto loss = finish_work(l)) return *std::move(loss);
     return r;
   }
 }

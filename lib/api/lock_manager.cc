@@ -24,28 +24,6 @@ using detail::make_operation;
 using detail::recipient;
 using detail::runtime;
 
-// Owns the text that the options refer to, since an operation may start long after its call.
-class kept_options {
- public:
-  explicit kept_options(const lock_options& o)
-      : all_(o), texts_(o.owner), owner_size_(o.owner.size()) {
-    if (!o.label.empty()) texts_ += o.label;
-  }
-  [[nodiscard]] lock_options get() const {
-    lock_options o = all_;
-    o.owner = std::string_view(texts_).substr(0, owner_size_);
-    o.label = std::string_view(texts_).substr(owner_size_);
-    return o;
-  }
-
- private:
-  lock_options all_;
-  // The owner, and then the label. Every acquire moves this object several times, and a second
-  // string would cost even those without a label.
-  std::string texts_;
-  std::size_t owner_size_;
-};
-
 // Observes a release by token. It holds no lease, and only reports the outcome.
 class token_release_observer final : public client::lock_observer {
  public:
@@ -64,11 +42,12 @@ class token_release_observer final : public client::lock_observer {
   bool on_closing() noexcept override { return true; }
   void on_destroyed() noexcept override { end(errc::shut_down); }
 
-  void on_released(bool confirmed, const std::function<failure()>& votes) noexcept override {
+  void on_released(client::release_outcome how,
+                   const std::function<failure()>& votes) noexcept override {
     failure why = votes();
     const auto nodes = why.nodes();
     const bool had_it = std::ranges::count(nodes, answer::yes, &node_answer::answer) != 0;
-    if (!confirmed) {
+    if (!how.is_confirmed) {
       end(std::move(why));
     } else if (had_it) {
       end({});
@@ -101,11 +80,11 @@ void start_lease(const std::shared_ptr<runtime>& rt, std::vector<std::string> re
 operation<lease> acquire_one(const std::shared_ptr<runtime>& rt, std::string_view resource,
                              const lock_options& o, core::lock_mode mode) {
   return make_operation<lease>(
-      rt, [rt, resource = std::string(resource), o = kept_options(o), mode](recipient<lease> w) {
+      rt, [rt, resource = std::string(resource), o, mode](recipient<lease> w) {
         if (auto ok = detail::check_resource(rt->options().key_prefix, resource); !ok) {
           return lease_state::refuse(*rt, w, ok.error());
         }
-        start_lease(rt, std::vector(1, resource), o.get(), mode, w);
+        start_lease(rt, std::vector(1, resource), o, mode, w);
       });
 }
 
@@ -240,9 +219,8 @@ operation<lease> lock_manager::acquire_async(std::initializer_list<std::string_v
 operation<lease> lock_manager::acquire_async(std::span<const std::string> resources,
                                              const lock_options& o) {
   return make_operation<lease>(
-      runtime_,
-      [rt = runtime_, all = std::vector(resources.begin(), resources.end()),
-       o = kept_options(o)](recipient<lease> w) { acquire_several(rt, all, o.get(), w); });
+      runtime_, [rt = runtime_, all = std::vector(resources.begin(), resources.end()),
+                 o](recipient<lease> w) { acquire_several(rt, all, o, w); });
 }
 
 result<lease> lock_manager::adopt(std::string_view resource, std::string_view token,
@@ -253,9 +231,8 @@ result<lease> lock_manager::adopt(std::string_view resource, std::string_view to
 operation<lease> lock_manager::adopt_async(std::string_view resource, std::string_view token,
                                            const lock_options& o) {
   return make_operation<lease>(
-      runtime_,
-      [rt = runtime_, resource = std::string(resource), token = std::string(token),
-       o = kept_options(o)](recipient<lease> w) { adopt_token(rt, resource, token, o.get(), w); });
+      runtime_, [rt = runtime_, resource = std::string(resource), token = std::string(token),
+                 o](recipient<lease> w) { adopt_token(rt, resource, token, o, w); });
 }
 
 result<void> lock_manager::release(std::string_view resource, std::string_view token) {

@@ -12,7 +12,7 @@
 namespace redlock {
 
 mutex::mutex(lock_manager& locks, std::string_view resource, const lock_options& o)
-    : locks_(locks), resource_(resource), options_(o), owner_(o.owner), label_(o.label) {}
+    : locks_(locks), resource_(resource), options_(o) {}
 
 mutex::~mutex() = default;
 
@@ -22,8 +22,17 @@ void mutex::lock() {
   }
 }
 
-bool mutex::try_lock() { return take(nanoseconds{0}).has_value(); }
-bool mutex::try_for(nanoseconds wait) { return take(wait).has_value(); }
+bool mutex::try_lock() { return was_taken(take(nanoseconds{0})); }
+bool mutex::try_for(nanoseconds wait) { return was_taken(take(wait)); }
+
+// False means that another try may succeed. If none can, every host would skip its work in silence.
+bool mutex::was_taken(const result<void>& tried) {
+  if (tried) return true;
+  const errc why = tried.error().code();
+  if (why == errc::bad_configuration || why == errc::invalid_argument)
+    detail::throw_lock_error(tried.error());
+  return false;
+}
 
 void mutex::unlock() noexcept {
   lease ended;
@@ -43,7 +52,7 @@ bool mutex::held() const noexcept {
   return lease_.held();
 }
 
-std::uint64_t mutex::fence() const noexcept {
+std::uint64_t mutex::fence() const {
   const std::lock_guard lock(guard_);
   return lease_.fence();
 }
@@ -64,8 +73,6 @@ nanoseconds mutex::time_left(wide_time deadline) const {
 
 lock_options mutex::options(nanoseconds wait) const {
   lock_options o = options_;
-  o.owner = owner_;
-  o.label = label_;
   o.wait = wait;
   o.max_attempts = 0;
   return o;

@@ -29,7 +29,7 @@ void shared_mutex::lock_shared() {
   }
 }
 
-bool shared_mutex::try_lock_shared() { return share(nanoseconds{0}).has_value(); }
+bool shared_mutex::try_lock_shared() { return mutex::was_taken(share(nanoseconds{0})); }
 
 result<void> shared_mutex::share(nanoseconds wait) {
   result<lease> granted = alone_.locks_.acquire_shared(alone_.resource_, alone_.options(wait));

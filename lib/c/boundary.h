@@ -75,7 +75,7 @@ redlock_status await(Handle** out, char** message, F start, Review review = {}) 
     *required(out, "the pointer for the result") = nullptr;
     auto handle = std::make_unique<Handle>();
     auto outcome = review(start().get());
-    if (!outcome) return std::move(outcome).error();
+    if (!outcome.has_value()) return std::move(outcome).error();
     handle->value = *std::move(outcome);
     *out = handle.release();
     return {};
@@ -92,7 +92,7 @@ redlock_status call_back(void (*callback)(void*, redlock_status, const char*, Ha
     start().then(
         [callback, context, review, handle = std::make_unique<Handle>()](auto given) mutable {
           auto outcome = review(std::move(given));
-          if (outcome) {
+          if (outcome.has_value()) {
             handle->value = *std::move(outcome);
             return call_user(callback, context, REDLOCK_OK, "", handle.release());
           }

@@ -24,10 +24,7 @@ struct redlock_options {
   bool has_nodes = false;
   redlock::lock_options lock;
   bool is_shared = false;
-  std::string owner;  // lock.owner is a view of it
-  std::string label;  // lock.label is a view of it
   redlock::election_options election;
-  std::string value;  // election.value is a view of it
 
   // Each names an option that is set but has no meaning in that use; null if there is none.
   const char* not_for_manager = nullptr;

@@ -26,7 +26,7 @@ int64_t redlock_lease_remaining_ms(const redlock_lease* lease) {
 }
 
 uint64_t redlock_lease_fence(const redlock_lease* lease) {
-  return lease != nullptr ? lease->value.fence() : 0;
+  return lease != nullptr && lease->value.has_fence() ? lease->value.fence() : 0;
 }
 
 const char* redlock_lease_token(const redlock_lease* lease, size_t* length) {

@@ -128,12 +128,12 @@ constexpr std::array table{
     option{"fenced", acquire_use, [](all& o, number v) { o.lock.fenced = v.flag(); }},
     option{"shared", acquire_use, [](all& o, number v) { o.is_shared = v.flag(); }},
     option{"permits", acquire_use, [](all& o, number v) { o.lock.permits = v.count(); }},
-    text("owner", acquire_use, [](all& o, bytes v) { o.lock.owner = o.owner = v; }),
-    text("label", acquire_use, [](all& o, bytes v) { o.lock.label = o.label = v; }),
+    text("owner", acquire_use, [](all& o, bytes v) { o.lock.owner = v; }),
+    text("label", acquire_use, [](all& o, bytes v) { o.lock.label = v; }),
 
     option{"poll_interval_ms", election_use,
            [](all& o, number v) { o.election.poll_interval = v.time(); }},
-    text("value", election_use, [](all& o, bytes v) { o.election.value = o.value = v; }),
+    text("value", election_use, [](all& o, bytes v) { o.election.value = v; }),
 };
 
 const option& find_option(const char* name) {

@@ -139,11 +139,12 @@ operation<number_ptr> manual_with(library& where, const lock_options& o) {
 }
 
 task await_with(library& l, const std::stop_source& stop, story& s) {
-  s.seen.emplace(co_await manual_with(l, {.ttl = nanoseconds{1}, .stop = stop.get_token()}));
+  s.seen.emplace(co_await manual_with(
+      l, {.ttl = nanoseconds{1}, .owner = "an owner with a long name", .stop = stop.get_token()}));
 }
 
-// A temporary that g++ 12 destroys twice (stop_slot.h). The address sanitizer would see it.
-TEST(CoAwait, LeavesTheStopTokenOfTemporaryOptionsAlone) {
+// A temporary that g++ 12 destroys twice (option_slots.h). The address sanitizer would see it.
+TEST(CoAwait, LeavesTheStopTokenAndTextOfTemporaryOptionsAlone) {
   std::stop_source stop;
   for (int i = 0; i < 3; ++i) {
     library l;

@@ -64,7 +64,8 @@ TEST(Mutex, ThrowsWhatEndsTheWaitForEver) {
   mutex bad(locks, "r", {.ttl = 0s});
   EXPECT_EQ(thrown_by([&] { bad.lock(); }), errc::invalid_argument);
   EXPECT_EQ(bad.last_failure().value().code(), errc::invalid_argument);
-  EXPECT_FALSE(bad.try_lock()) << "the turn was given back";
+  EXPECT_EQ(thrown_by([&] { static_cast<void>(bad.try_lock()); }), errc::invalid_argument)
+      << "the turn was given back";
 
   std::stop_source stop;
   mutex cancelled(locks, "r", {.stop = stop.get_token()});

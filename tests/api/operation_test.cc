@@ -229,7 +229,7 @@ TEST(Operation, CallsWhateverStdInvokeCan) {
   end_of(std::function<void(const ended&)>([](const ended& r) { seen += **r; }));
   EXPECT_EQ(seen, 21);
   end_of([](const ended& r) { return **r; });
-  end_of(&ended::has_value);
+  end_of(static_cast<bool (ended::*)() const& noexcept>(&ended::has_value));
   const auto kept = [](const ended& r) { seen += **r; };
   end_of(std::cref(kept));
   EXPECT_EQ(seen, 28);

@@ -47,7 +47,7 @@ EOF
 cat >"$work/no_containers.cc" <<'EOF'
 #include <redlock/lease.h>
 #include <redlock/redlock_c.h>
-int main() { return redlock::lease().held() || redlock_version() == nullptr; }
+int main() { return redlock::lease().has_fence() || redlock_version() == nullptr; }
 EOF
 
 refused with_GLIBCXX_DEBUG manager.cc -D_GLIBCXX_DEBUG -ffunction-sections -Wl,--gc-sections

@@ -15,7 +15,7 @@ using namespace std::chrono_literals;
 constexpr nanoseconds year = 24h * 365;
 
 // What is left of the default ttl of 10 s: less 1 %, less 2 ms.
-constexpr nanoseconds validity = 9898ms;
+constexpr nanoseconds validity = 8998ms;
 
 struct setup {
   options all;
@@ -140,7 +140,7 @@ TEST(ValidateLock, TakesARenewalFromOneMillisecondToBeforeTheStopSignal) {
        }},
       {"manual, whatever the margin",
        [](setup& s) {
-         s.one.stop_margin = 9s;
+         s.one.stop_margin = 8s;
          s.one.renewal = renewal::manual();
        }},
   });
@@ -178,13 +178,13 @@ TEST(ValidateLock, SaysWhichNumbersDoNotGoTogether) {
             std::string::npos);
   EXPECT_EQ(words_for([](setup& s) { s.one.stop_margin = 7s; }),
             "invalid argument: lock_options::stop_margin of 7 s leaves no room for automatic "
-            "renewal: with a ttl of 10 s, at most 6564 ms");
+            "renewal: with a ttl of 10 s, at most 5664 ms");
   EXPECT_EQ(words_for([](setup& s) { s.one.stop_margin = 12s; }),
             "invalid argument: lock_options::ttl must leave more than 12 s (stop_margin) after the "
-            "allowance for clock drift (1 % and 2 ms), but 10 s leaves 9898 ms");
+            "allowance for clock drift (10 % and 2 ms), but 10 s leaves 8998 ms");
   EXPECT_EQ(words_for([](setup& s) { s.one.ttl = 1ms; }),
             "invalid argument: lock_options::ttl must leave more than 1 ms (min_validity) after "
-            "the allowance for clock drift (1 % and 2 ms), but 1 ms leaves 0 s");
+            "the allowance for clock drift (10 % and 2 ms), but 1 ms leaves 0 s");
   EXPECT_EQ(words_for([](setup& s) {
               s.all.drift_factor = 0;
               s.one.ttl = 3ms;
@@ -194,13 +194,13 @@ TEST(ValidateLock, SaysWhichNumbersDoNotGoTogether) {
             "after 1 ms, but 3 ms leaves 1 ms after the allowance for clock drift");
   EXPECT_EQ(words_for([](setup& s) { s.one.renewal = renewal::every(100us); }),
             "invalid argument: the interval of lock_options::renewal must be at least 1 ms and "
-            "below 9898 ms (ttl less drift and stop_margin), but is 100 us");
+            "below 8998 ms (ttl less drift and stop_margin), but is 100 us");
 }
 
 // 65 % of the ttl, as the message has it.
 TEST(ValidateLock, TakesTheStopMarginThatItNames) {
-  expect_taken({{"most", [](setup& s) { s.one.stop_margin = 6564ms; }}});
-  expect_refused("stop_margin", {{"more", [](setup& s) { s.one.stop_margin = 6565ms; }},
+  expect_taken({{"most", [](setup& s) { s.one.stop_margin = 5664ms; }}});
+  expect_refused("stop_margin", {{"more", [](setup& s) { s.one.stop_margin = 5665ms; }},
                                  {"after the signal", [](setup& s) { s.one.stop_margin = 7s; }}});
 }
 

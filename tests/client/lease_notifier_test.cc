@@ -23,7 +23,8 @@ struct recorder final : lock_observer {
   void on_nodes_held(std::size_t count) noexcept override { counts.push_back(count); }
   void on_expiring() noexcept override {}
   void on_lost(failure why) noexcept override { error = why.code(); }
-  void on_released(bool /*confirmed*/, const std::function<failure()>& /*f*/) noexcept override {}
+  void on_released(release_outcome /*how*/,
+                   const std::function<failure()>& /*f*/) noexcept override {}
   bool on_closing() noexcept override { return true; }
   void on_destroyed() noexcept override {}
 };

@@ -17,9 +17,10 @@ TOOL = sys.argv.pop(1)
 
 
 def tool(master: Master, command: str, *arguments: str) -> subprocess.CompletedProcess[str]:
+    # The recorded markers are just old enough for a guard with the releases' drift factor.
     return subprocess.run(
         [TOOL, command, f"--node={master.uri}", "--node-timeout=20s", "--connect-timeout=20s",
-         *arguments], capture_output=True, text=True, timeout=100)
+         "--drift-factor=0.01", *arguments], capture_output=True, text=True, timeout=100)
 
 
 def as_aof(commands: list[list[str]]) -> str:

@@ -13,6 +13,7 @@ redlock_test(operation_test
           operation_release_test.cc operation_bounds_test.cc operation_guard_test.cc operation_handover_test.cc
           operation_fence_test.cc operation_queue_test.cc operation_semaphore_test.cc operation_shared_test.cc
           operation_tie_test.cc operation_forgotten_vote_test.cc operation_admission_test.cc
+          operation_release_loss_test.cc
   LINK redlock_core LABEL unit)
 redlock_compile_in_large_units(operation_test)
 set_tests_properties(operation_test PROPERTIES COST 100)  # it takes long, so it goes first

@@ -69,14 +69,15 @@ class TheTool(unittest.TestCase):
             self.assertRegex(self.sh(f"redlock run {words} || echo $?"),
                              rf"\Aredlock: unknown option .*flock.*{advice}.*\n.*\n64\n\Z")
 
-    def test_quiet_hides_the_warnings_about_nodes_except_lost_keys(self) -> None:
+    def test_quiet_hides_the_warnings_about_nodes_but_no_loss(self) -> None:
         unguarded = os.environ["REDLOCK_NODES"].replace("durable=1", "restart_guard=0")
         run = f"REDLOCK_NODES='{unguarded}' redlock run"
         self.assertIn("restart_guard", self.sh(f"{run} loud -- sleep 1"))
         self.assertEqual(self.sh(f"{run} --quiet silent -- sleep 1"), "")
         delete = "; ".join(f"redis-cli -p {s.port} DEL redlock:lost >/dev/null" for s in SERVERS)
-        said = self.sh(f"redlock run --quiet lost -- sh -c 'sleep 1; {delete}'")
-        self.assertIn('lost the key of "lost"', said)
+        for flags in ("", "--once-per 10m"):
+            said = self.sh(f"redlock run --quiet {flags} lost -- sh -c 'sleep 1; {delete}' || echo $?")
+            self.assertRegex(said, r"\Aredlock: lost the lock on lost.*missing.*\n74\n\Z")
 
 
 if __name__ == "__main__":

@@ -25,7 +25,7 @@ DEPLOY = Path(__file__).resolve().parents[2] / "docs/deploy"
 PORT = "6379"  # inside a container
 PASSWORD = "the value of the Secret"
 PATIENCE = 30  # seconds that one step may take
-RESTART_GUARD = 62  # seconds of uptime before a node votes without durable=1
+RESTART_GUARD = 68  # seconds of uptime before a node votes without durable=1
 HELD_BY_OTHER = 75
 
 COMPOSE_TEXT = (DEPLOY / "compose.yaml").read_text(encoding="utf-8")

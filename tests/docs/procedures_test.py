@@ -31,7 +31,7 @@ BIN, TOPOLOGY = Path(sys.argv[1]).resolve(), sys.argv[2]
 PROCEDURES = blocks_of("procedures.md") | blocks_of("sentinel-cluster.md")
 ROLLING_RESTART, _ = PROCEDURES["Restart or fail over the masters"]
 (GATE,) = PROCEDURES["Restart or fail over a master"]
-GUARD = 12  # seconds
+GUARD = 13  # seconds
 HOUR = 3600
 CLOCK_SHIM = BIN.parent / "tests/fault/libclock_shim.so"
 

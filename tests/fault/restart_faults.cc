@@ -65,7 +65,7 @@ std::vector<fault_kind> restart_faults(ground& where, const client_plan& plan) {
   const auto keeps_no_files = [&where](std::size_t i) {
     return stores_locks(where, i) && !is_durable(where, i);
   };
-  const std::chrono::milliseconds wait{plan.max_ttl_ms * 102 / 100};
+  const std::chrono::milliseconds wait{plan.max_ttl_ms * 111 / 100};
   return {
       {.name = "restarted from an older RDB",
        .target = target::node,

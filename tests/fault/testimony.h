@@ -102,7 +102,8 @@ auto watched(page& where, call which, nanoseconds limit, F&& f) {
   ++where.operations;
   if (!outcome) ++where.failures;
   if constexpr (requires { outcome.error(); }) {
-    if (!outcome) ++where.failures_by_code[static_cast<std::size_t>(outcome.error().code())];
+    if (!outcome.has_value())
+      ++where.failures_by_code[static_cast<std::size_t>(outcome.error().code())];
   }
   return outcome;
 }

@@ -99,7 +99,7 @@ void wanderer::round() {
   });
   if (held) {
     count_grant(kind_of(names.size(), reads, o));
-    if (held->fence() != 0 && most == 1) ++page_.fenced_grants;
+    if (held->has_fence() && most == 1) ++page_.fenced_grants;
     if (!o.owner.empty()) enter_again(*held, names[0], o);
     if (reads && owner != 0 && random_.chance(60)) upgrade(*held, resources[0], o, owner);
     hold(std::move(*held), resources, std::chrono::duration_cast<milliseconds>(o.ttl), most, owner);
@@ -113,7 +113,8 @@ void wanderer::round() {
 // As a function does that needs the lock, and is called by one that has it.
 void wanderer::enter_again(const lease& held, const std::string& resource, const lock_options& o) {
   const result<lease> inner = locks_->acquire_shared(resource, o);
-  const bool same = inner && inner->token() == held.token() && inner->fence() == held.fence();
+  const bool same = inner && inner->token() == held.token() &&
+                    (!held.has_fence() || inner->fence() == held.fence());
   const bool ended = !inner && (inner.error().code() == errc::lost ||
                                 inner.error().code() == errc::too_slow || !held.held());
   if (!same && !ended) detail::broken("an owner cannot enter its own lock");
@@ -172,7 +173,7 @@ void wanderer::hold(lease held, const numbers& resources, milliseconds ttl, std:
 
 // To all that the lock protects. False if somebody with a greater number has.
 bool wanderer::write(const lease& held, const numbers& resources) {
-  if (held.fence() == 0) return true;
+  if (!held.has_fence()) return true;
   return std::ranges::all_of(resources, [&](std::uint32_t one) {
     std::atomic<std::uint64_t>& greatest = shared_.stores[one];
     std::uint64_t found = greatest;

@@ -229,8 +229,12 @@ TEST_F(the_c_api, ends_waits_by_cancellation_and_by_freeing_the_manager) {
   ASSERT_EQ(redlock_cancel_new(&cancel, nullptr), REDLOCK_OK);
   c_callback<redlock_lease> cancelled, closed;
   const auto forever = c_options({{"wait_ms", -1}});
-  redlock_acquire_async(locks, "r", 1, forever.get(), cancel, cancelled.call, &cancelled, nullptr);
-  redlock_acquire_async(locks, "r", 1, forever.get(), nullptr, closed.call, &closed, nullptr);
+  ASSERT_EQ(redlock_acquire_async(locks, "r", 1, forever.get(), cancel, cancelled.call, &cancelled,
+                                  nullptr),
+            REDLOCK_OK);
+  ASSERT_EQ(
+      redlock_acquire_async(locks, "r", 1, forever.get(), nullptr, closed.call, &closed, nullptr),
+      REDLOCK_OK);
   auto blocked = std::async(std::launch::async, [&] {
     redlock_lease* none = nullptr;
     return redlock_acquire(locks, "r", 1, forever.get(), cancel, &none, nullptr);
@@ -265,7 +269,7 @@ TEST_F(the_c_api, elects_a_leader_and_shows_it_to_observers) {
   EXPECT_EQ(redlock_leader_value(nobody, nullptr), nullptr);
   c_callback<redlock_lease> won;
   c_callback<redlock_leader> changed;
-  redlock_campaign_async(made, nullptr, won.call, &won, nullptr);
+  ASSERT_EQ(redlock_campaign_async(made, nullptr, won.call, &won, nullptr), REDLOCK_OK);
   const c_lease term(won.outcome.get().second, redlock_lease_free);
   redlock_election_leader_async(made, nobody, nullptr, changed.call, &changed, nullptr);
   redlock_leader_free(nobody);
@@ -313,8 +317,9 @@ TEST_F(the_c_api, reports_events_and_marks_the_warnings) {
   lock_manager rival(nodes.options());
   const lease taken = rival.acquire("taken").value();
   c_callback<redlock_lease> ended;
-  redlock_acquire_async(locks, "taken", 5, c_options({{"wait_ms", -1}}).get(), nullptr, ended.call,
-                        &ended, nullptr);
+  ASSERT_EQ(redlock_acquire_async(locks, "taken", 5, c_options({{"wait_ms", -1}}).get(), nullptr,
+                                  ended.call, &ended, nullptr),
+            REDLOCK_OK);
   EXPECT_TRUE(eventually([&] { return seen.has("warning waiting held_by_other [] taken: "); }));
   redlock_manager_free(std::exchange(locks, nullptr));
   EXPECT_TRUE(seen.has("info granted ok [] r: granted after"));

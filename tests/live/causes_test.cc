@@ -51,7 +51,7 @@ TEST_P(a_cause, that_denies_all_locks_takes_the_votes_until_it_ends) {
     return n.state == node_state::denied && n.last_error.starts_with("grants no lock: ");
   };
   for (const char* rule : {"-set", "-@scripting"}) {
-    ASSERT_TRUE(eventually([&] { return locks.acquire("works").has_value(); })) << rule;
+    ASSERT_TRUE(eventually([&] { return was_granted(locks.acquire("works")); })) << rule;
     everywhere({"ACL", "SETUSER", "app", rule});
     EXPECT_TRUE(failed_with(errc::bad_configuration, locks.acquire("r"))) << rule;
     // The count of voters is published just before the states of the nodes.
@@ -78,7 +78,7 @@ TEST(a_user_of_some_resources, keeps_its_votes_until_it_loses_all_keys) {
   EXPECT_TRUE(succeeded(must(locks.acquire("a")).release()));
   nodes[0].require({"ACL", "SETUSER", "default", "resetkeys"});
   EXPECT_TRUE(eventually([&] {
-    return !locks.acquire("a").has_value() && locks.nodes()[0].state == node_state::denied;
+    return !was_granted(locks.acquire("a")) && locks.nodes()[0].state == node_state::denied;
   }));
 }
 

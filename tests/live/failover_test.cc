@@ -56,7 +56,7 @@ TEST_F(a_promoted_node, votes_for_short_lived_clients_once_the_first_ones_guard_
   const short_ttls limit(1s);
   const clock::time_point before = clock::now();
   EXPECT_TRUE(
-      eventually([&] { return lock_manager(options_).acquire("r", {.ttl = 1s}).has_value(); }));
+      eventually([&] { return was_granted(lock_manager(options_).acquire("r", {.ttl = 1s})); }));
   EXPECT_GE(clock::now() - before, 1s);
 }
 

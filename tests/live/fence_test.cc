@@ -101,7 +101,7 @@ TEST(a_plain_lease, has_no_fence_and_writes_no_counter) {
   masters nodes(3);
   lock_manager locks(nodes.options());
   const lease held = must(locks.acquire("r"));
-  EXPECT_EQ(held.fence(), 0U);
+  EXPECT_FALSE(held.has_fence());
   EXPECT_EQ(nodes.count(counter), 0U);
 }
 

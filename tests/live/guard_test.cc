@@ -45,7 +45,7 @@ TEST(servers_that_have_just_started, have_no_vote_and_say_so) {
   EXPECT_EQ(s.state, node_state::up);
   EXPECT_EQ(s.no_vote, no_vote_reason::restarted);
   EXPECT_GT(s.no_vote_for, 0s);
-  EXPECT_LE(s.no_vote_for, 62s);
+  EXPECT_LE(s.no_vote_for, 68002ms);
   EXPECT_TRUE(has_text(s.no_vote_text(), " s: restarted"));
 }
 

@@ -71,7 +71,7 @@ TEST(an_adopted_lease, is_held_renewed_and_released_under_the_token_of_the_forme
   EXPECT_EQ(held.token(), token);
   EXPECT_EQ(held.resource(), "r");
   EXPECT_TRUE(token.ends_with("@former"));
-  EXPECT_GE(held.expires_at(), before + 19s);
+  EXPECT_GE(held.expires_at(), before + 17900ms);
   EXPECT_TRUE(failed_with(errc::held_by_other, first.acquire("r")));
   const auto end = held.expires_at();
   EXPECT_TRUE(eventually([&] { return held.expires_at() > end; }));

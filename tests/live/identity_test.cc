@@ -48,7 +48,7 @@ TEST_F(a_server_with_two_addresses, does_not_make_a_quorum_with_itself_in_its_fi
     const std::string resource = "r" + std::to_string(i);
     nodes.set(1, key_of(resource), "other", 60s);
     lock_manager locks(one_server_twice(nodes));
-    EXPECT_FALSE(locks.acquire(resource).has_value());
+    EXPECT_FALSE(was_granted(locks.acquire(resource)));
   }
 }
 
@@ -114,7 +114,7 @@ TEST(a_master_that_becomes_a_replica, is_found_out_and_left_alone) {  // B83
   connected_manager locks(nodes.options());
   nodes[2].command({"REPLICAOF", "127.0.0.1", std::to_string(nodes[0].port())});
   EXPECT_TRUE(eventually([&] {
-    static_cast<void>(locks.acquire("r", {.ttl = 5s}).has_value());
+    static_cast<void>(was_granted(locks.acquire("r", {.ttl = 5s})));
     return state_of(locks, 2) == node_state::replica;
   }));
 }

@@ -35,7 +35,12 @@ TEST(a_server_that_loads, has_no_vote_and_is_used_again_when_it_has_loaded) {
   connected_manager locks(nodes.options());
   nodes.set(1, key_of("r"), "other", 60s);
   std::optional<loading> load(nodes[0]);
-  const failure refused = must_fail(errc::held_by_other, locks.acquire("r", {.ttl = 60s}));
+  failure refused = errc::not_held;
+  // An acquire does not wait long for a minority (A6), and this server is slow.
+  EXPECT_TRUE(eventually([&] {
+    refused = must_fail(errc::held_by_other, locks.acquire("r", {.ttl = 60s}));
+    return count(refused, answer::timed_out) == 0;
+  }));
   EXPECT_EQ(count(refused, answer::error), 1U) << refused.message();
   EXPECT_TRUE(has_text(refused.message(), "LOADING"));
   lease held = must(locks.acquire("s", {.ttl = 60s}));

@@ -78,7 +78,7 @@ TEST(connections_that_fail, leave_neither_memory_nor_descriptors_behind) {
     for (int i = 0; i < times; ++i) {
       ASSERT_TRUE(eventually([&] { return locks.nodes()[0].state == node_state::up; }));
       // One that is answered, since a connection that never gives an answer is made ever later.
-      ASSERT_TRUE(eventually([&] { return locks.acquire("q", {.ttl = 50ms}).has_value(); }));
+      ASSERT_TRUE(eventually([&] { return was_granted(locks.acquire("q", {.ttl = 50ms})); }));
       pending<lease> one(locks.acquire_async("r" + std::to_string(i), {.ttl = 50ms}));
       ways[0].cut();
       const result<lease> cut_short = one.take();  // granted, perhaps

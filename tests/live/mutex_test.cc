@@ -1,6 +1,7 @@
 // mutex, through what the standard library makes of a Lockable.
 
 #include <atomic>
+#include <future>
 #include <memory>
 #include <mutex>
 #include <string>
@@ -271,6 +272,30 @@ TEST_F(a_mutex, stops_waiting_when_its_stop_is_requested) {
     stop.request_stop();
   }
   EXPECT_EQ(cancelled, 3);
+}
+
+TEST_F(a_mutex, waits_for_another_thread_if_its_limit_is_centuries_away) {
+  lock_manager locks(nodes.options());
+  mutex m(locks, "r", {.give_up_after = wait_forever - 1s});
+  m.lock();
+  auto second = std::async(std::launch::async, [&] { const std::lock_guard lock(m); });
+  EXPECT_TRUE(throughout(50ms, [&] { return !m.last_failure(); }));
+  m.unlock();
+  EXPECT_NO_THROW(second.get());
+}
+
+TEST_F(a_mutex, does_not_take_a_wrong_password_for_a_holder) {
+  options wrong = nodes.options();
+  for (endpoint& node : wrong.nodes) {
+    node.username = "nobody";
+    node.password = "wrong";
+  }
+  lock_manager locks(wrong);
+  shared_mutex m(locks, "r");
+  EXPECT_THROW(static_cast<void>(m.try_lock_for(30s)), lock_error);
+  EXPECT_THROW(static_cast<void>(m.try_lock()), lock_error);
+  EXPECT_THROW(static_cast<void>(m.try_lock_shared()), lock_error);
+  EXPECT_EQ(m.last_failure().value(), errc::bad_configuration);
 }
 
 }  // namespace

@@ -164,7 +164,7 @@ TEST(connections_cut_at_any_moment, leave_no_key_and_no_call_without_an_end) {
     EXPECT_TRUE(eventually([&] { return clock::now() >= cut_at; }));
     ways[random() % 3].cut();
     ways[random() % 3].cut();
-    granted += op.take().has_value() ? 1 : 0;
+    granted += was_granted(op.take()) ? 1 : 0;
   }
   EXPECT_TRUE(all_up(locks));
   EXPECT_TRUE(nodes.become_empty()) << nodes.keys();

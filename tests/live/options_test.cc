@@ -235,7 +235,7 @@ TEST(max_locks, is_a_limit_that_says_overloaded) {
   const lease b = must(locks.acquire("b"));
   EXPECT_TRUE(failed_with(errc::limit_reached, locks.acquire("c")));
   ASSERT_TRUE(succeeded(a.release()));
-  EXPECT_TRUE(eventually([&] { return locks.acquire("c").has_value(); }));
+  EXPECT_TRUE(eventually([&] { return was_granted(locks.acquire("c")); }));
 }
 
 TEST(max_locks, does_not_count_a_lease_that_is_gone) {

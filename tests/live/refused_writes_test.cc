@@ -113,7 +113,7 @@ TEST(distant_masters_that_refuse_a_burst, have_no_votes_until_they_work) {
     burst.reserve(2'000);
     for (int i = 0; i < 2'000; ++i)
       burst.push_back(locks.acquire_async(std::to_string(i)).future());
-    for (auto& one : burst) ASSERT_FALSE(one.get().has_value());
+    for (auto& one : burst) ASSERT_FALSE(was_granted(one.get()));
     EXPECT_TRUE(eventually([&] { return locks.metrics().voters == 0; })) << cause[3];
     for (redis_server& node : nodes) node.require(cure);
     EXPECT_TRUE(eventually([&] { return locks.metrics().voters == 3; })) << cause[3];

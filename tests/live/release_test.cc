@@ -125,7 +125,7 @@ TEST(releasing, deletes_nothing_that_was_put_in_its_place_unnoticed) {
   lease held = must(locks.acquire("r", {.ttl = 30s, .renewal = renewal::manual()}));
   ASSERT_TRUE(nodes.reach_count(key_of("r"), 5));
   for (std::size_t i = 0; i < 3; ++i) nodes.set(i, key_of("r"), "thief", 60s);
-  EXPECT_TRUE(succeeded(held.release()));
+  EXPECT_TRUE(failed_with(errc::lost, held.release()));
   EXPECT_TRUE(nodes.reach_count(key_of("r"), 3));
   EXPECT_EQ(nodes.count(key_of("r"), "thief"), 3U);
 }

@@ -127,7 +127,7 @@ TEST(a_lease_within_its_stop_margin, is_no_longer_renewed_but_can_be_released) {
   masters nodes(3);
   connected_manager locks(nodes.options());
   const lock_options o{
-      .ttl = 20s, .wait = patience, .renewal = renewal::manual(), .stop_margin = 19700ms};
+      .ttl = 20s, .wait = patience, .renewal = renewal::manual(), .stop_margin = 17800ms};
   lease held = must(locks.acquire("r", o));
   signal_log signal(held);
   ASSERT_TRUE(eventually([&] { return signal.count() == 1; }));

@@ -109,7 +109,7 @@ TEST(a_writer_that_gives_up, lets_readers_in_again_at_once) {  // E3
   ASSERT_TRUE(all_up(other));
   std::stop_source stop;
   pending writer(other.acquire_async("r", {.wait = 20s, .stop = stop.get_token()}));
-  EXPECT_TRUE(eventually([&] { return !locks.acquire_shared("r").has_value(); }))
+  EXPECT_TRUE(eventually([&] { return !was_granted(locks.acquire_shared("r")); }))
       << "it has left its flags";
   stop.request_stop();
   EXPECT_TRUE(failed_with(errc::cancelled, writer.take()));

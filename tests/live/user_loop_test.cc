@@ -318,7 +318,7 @@ TEST_F(on_a_loop_of_the_users, several_managers_live_side_by_side) {
   lock_manager one(on(loop, nodes));
   lock_manager two(on(loop, nodes));
   const lease held = must(loop.end_of(one.acquire_async("r", {.wait = 10s})));
-  EXPECT_FALSE(loop.end_of(two.acquire_async("r")).has_value());
+  EXPECT_FALSE(was_granted(loop.end_of(two.acquire_async("r"))));
   EXPECT_TRUE(succeeded(loop.end_of(two.close())));
   EXPECT_TRUE(held.held());
   EXPECT_TRUE(succeeded(loop.end_of(one.close())));

@@ -35,7 +35,7 @@ def is_within_bound(factor: str, limit: int) -> bool:
 
 class TheManual(unittest.TestCase):
     def test_its_advice_is_found(self) -> None:
-        self.assertLessEqual({"0.01", "0.2"}, FACTORS)
+        self.assertLessEqual({"0.1", "0.2"}, FACTORS)
         self.assertIn(10_000, LIMITS)
 
     def test_each_advised_factor_suits_each_advised_limit(self) -> None:

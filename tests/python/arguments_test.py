@@ -103,6 +103,11 @@ def test_a_value_out_of_range_is_named_as_in_python(locks, function, options, me
     assert not re.search("::|_ms|secret", str(refusal.value))
 
 
+def test_a_list_of_uris_is_compared_like_one_text():
+    with pytest.raises(ValueError, match="TLS"):
+        r.LockManager(["rediss://127.0.0.1:1", "127.0.0.1:2", "127.0.0.1:3"])
+
+
 def test_other_arguments_are_checked_too(locks, name, monkeypatch):
     with locks.lock(name) as lease:
         for call, kind, message in [

@@ -129,7 +129,7 @@ ENDS = {
     "block that leaves its keys": ("""
         async def main():
             with contextlib.suppress(r.LockLost):
-                async with locks.lock(NAME, ttl=30, renew_every=0, stop_margin=29.4):
+                async with locks.lock(NAME, ttl=30, renew_every=0, stop_margin=26.7):
                     await asyncio.Event().wait()
             async with locks.lock(NAME + "2"):
                 pass

@@ -35,6 +35,31 @@ def test_a_release_does_not_hide_an_earlier_loss(locks, name, servers):
     assert loss.value.__cause__ is None
 
 
+def test_a_loss_that_only_the_release_finds_is_raised(locks, name, servers):
+    with pytest.raises(r.LockLost, match="lost"), locks.lock(f"{name}/with", ttl=60):
+        servers.steal(f"{name}/with")
+
+    async def block():
+        async with locks.lock(f"{name}/async", ttl=60):
+            servers.steal(f"{name}/async")
+
+    with pytest.raises(r.LockLost):
+        asyncio.run(block())
+
+    lease, mutex = locks.lock(name, ttl=60).acquire(), locks.mutex(f"{name}/mutex", ttl=60)
+    mutex.acquire()
+    for lock, resource in (lease, name), (mutex, f"{name}/mutex"):
+        servers.steal(resource)
+        with pytest.raises(r.LockLost):
+            lock.release()
+
+
+def test_a_loss_at_the_release_does_not_replace_an_interrupt(locks, name, servers):
+    with pytest.raises(KeyboardInterrupt), locks.lock(name, ttl=60):
+        servers.steal(name)
+        raise KeyboardInterrupt
+
+
 def test_closing_the_manager_is_a_loss_for_its_blocks(locks, name):
     with pytest.raises(r.LockLost, match="closed"), locks.lock(name):
         locks.close()

@@ -316,7 +316,7 @@ def test_no_thread_of_the_library_takes_the_gil(name):
             async with locks, locks.election(NAME) as term:
                 await term.renew_async()
                 await locks.inspect_async(NAME)
-                async with locks.lock(NAME + "2", ttl=60, stop_margin=58, renew_every=0):
+                async with locks.lock(NAME + "2", ttl=60, stop_margin=52.6, renew_every=0):
                     await asyncio.sleep(60)
         logging.basicConfig(level=logging.DEBUG)
         r.LockManager().lock(NAME).acquire().release()  # starts the thread that logs

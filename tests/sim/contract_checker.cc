@@ -225,13 +225,13 @@ nanoseconds contract_checker::validity_of(nanoseconds ttl) const noexcept {
 
 void contract_checker::end(public_call& call, const result<lease>& r) {
   expect(std::exchange(call.end, run_.now()) == no_time, call, "ends twice");
-  if (!r) check_whole_wait(call, r.error().code());
-  if (!r) return check_failure(call, r.error());
+  if (!r.has_value()) check_whole_wait(call, r.error().code());
+  if (!r.has_value()) return check_failure(call, r.error());
   if (call.kind == call_kind::adopt) leases_.erase(call.token);
   leases_.try_emplace(std::string(r->token()), &call);
   expect(r->resource() == lock_keys.at(call.key) && r->resources().size() == (call.is_set ? 2 : 1),
          call, "gives a lease on other resources");
-  expect((r->fence() != 0) == call.options.fenced, call, "disregards `fenced`");
+  expect(r->has_fence() == call.options.fenced, call, "disregards `fenced`");
   expect(call.token.empty() || r->token() == call.token, call, "gives another token");
   expect(!r->held() || r->expires_at() >= call.lasts_until, call, "gives less than its TTL");
 }
@@ -254,6 +254,7 @@ void contract_checker::end(public_call& call, const result<void>& r, const lease
     call.is_lost = code == errc::lost;
     expect(!is_held || (code != errc::lost && code != errc::not_held && code != errc::shut_down),
            call, "reports the end of a held lease");
+    if (call.kind == call_kind::release && call.is_lost) check_loss_at_release(call, r.error());
     return check_failure(call, r.error());
   }
   expect(!call.is_invalid, call, "accepts an invalid argument");
@@ -276,6 +277,18 @@ void contract_checker::end(public_call& call, const result<void>& r, const lease
     run_.seen.saw_judged(check::call_effect);
     expect(keys_lasting(call, run_.now()) < m.quorum, call, "leaves a quorum of keys");
   }
+}
+
+// Hand-overs, resent releases and expiries are no loss (R7). A lease that was lost before its
+// release has had no round of releases, in which every answer but a fault counts as a yes.
+void contract_checker::check_loss_at_release(const public_call& call, const failure& why) {
+  const auto deleted = std::ranges::count(why.nodes(), answer::yes, &node_answer::answer);
+  const fault_profile& p = run_.profile;
+  if (why.votes().yes == deleted || run_.skips(check::call_effect, exemption::lost_keys,
+                                               !p.keys_stand() || p.has_planted_bug())) {
+    return;
+  }
+  expect(false, call, "reports a loss although no key was lost");
 }
 
 std::size_t contract_checker::keys_lasting(const public_call& call, real until) const {

@@ -106,6 +106,7 @@ class contract_checker {
                                      const path& over) const;
   [[nodiscard]] const public_call& origin_of(const public_call& call) const;
   [[nodiscard]] real oldest_evidence(const public_call& call) const;
+  void check_loss_at_release(const public_call& call, const failure& why);
   [[nodiscard]] std::size_t keys_lasting(const public_call& call, real until) const;
   void expect(bool holds, const public_call& call, const std::string& what);
 

@@ -72,8 +72,8 @@ void draw_covered_users(fault_profile& w, chance& c) {
 }
 
 void draw_covered_clocks(fault_profile& w, chance& c) {
-  // The promise allows the rates of two clocks to differ by 1 %. Each clock gets just under half of
-  // that, since two clocks may drift in opposite directions.
+  // The checks of times allow the rates of two clocks to differ by 1 %. Each clock gets just under
+  // half of that, since two may drift in opposite directions. sim_test.cc has faster ones.
   w.clock_ppm = c.of_1000(700) ? 4'900 : 0;
   w.clock_spread_ms = c.of_1000(700) ? clock_agreement_ms : 10;
   w.wrong_walls = c.of_1000(700) ? 600 : 0;

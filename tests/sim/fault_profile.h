@@ -290,9 +290,9 @@ struct fault_profile {
   [[nodiscard]] core::milliseconds succession_wait() const noexcept {
     return core::milliseconds{is_standalone() ? 0 : witness_window_ms};
   }
-  // The length of the longest guard, plus 2 % for clock drift.
+  // The length of the longest guard, plus 10 % for the drift factor and 1 % for the clocks' rates.
   [[nodiscard]] ns guard_length() const noexcept {
-    return (longest_ttl() + succession_wait()).count() * ms / 50 * 51;
+    return (longest_ttl() + succession_wait()).count() * ms / 100 * 111;
   }
   // The time by which all nodes must vote again, and all persistent users must be done. A covered
   // world gets two guard lengths more: its guards are long, and a new client may have to wait for a

@@ -185,7 +185,7 @@ void invariant_checker::check_guard_after_failover(const node_status& seen) {
                  p.crash_node + p.amnesia + p.twins != 0)) {
     return;
   }
-  run_.judge(check::promotion_guard, seen.no_vote_for >= nanoseconds{p.longest_ttl()} * 101 / 100);
+  run_.judge(check::promotion_guard, seen.no_vote_for >= nanoseconds{p.longest_ttl()} * 110 / 100);
 }
 
 // Checks that a new client counts a promoted server's guard from the time in the promotion record,
@@ -196,7 +196,7 @@ void invariant_checker::check_first_guard(const path& over, const node_status& s
   const server& of = over.to;
   if (seen.no_vote != no_vote_reason::promoted || of.recorded >= started) return;
   const ns guard = nanoseconds{p.longest_ttl()}.count();
-  const ns slack = 2 * p.delay_max() + guard / 50 + 5 * ms;
+  const ns slack = 2 * p.delay_max() + guard * 11 / 100 + 5 * ms;
   const ns excess = at + seen.no_vote_for.count() - (of.recorded + guard + slack);
   const auto exempts = [this](exemption why, bool applies) {
     return run_.exempts(check::promotion_record, why, applies);
@@ -226,7 +226,7 @@ void invariant_checker::check_lease(const machine& host, const lease& l,
   for (const std::string& resource : l.resources()) {
     const bool is_backed = std::ranges::any_of(operations_, [&](const traced_operation& c) {
       return &c.host == &host && c.key == index_of_key(resource) && c.is_held() &&
-             c.op.valid_until() >= end && c.op.fence() == l.fence() &&
+             c.op.valid_until() >= end && c.op.fence() == (l.has_fence() ? l.fence() : 0) &&
              c.kind.owner == asked_for.owner &&
              (c.kind.mode == asked_for.mode || core::is_writer(c.kind.mode));
     });

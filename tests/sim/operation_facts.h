@@ -11,7 +11,7 @@ namespace redlock::sim {
 inline ns local(core::time_point t) noexcept { return t.time_since_epoch().count(); }
 inline ns length(core::milliseconds d) noexcept { return core::nanoseconds{d}.count(); }
 // Returns the drift of a TTL, with the default drift_factor.
-inline ns drift(ns ttl) noexcept { return (ttl + 99) / 100 + 2 * ms; }
+inline ns drift(ns ttl) noexcept { return (ttl + 9) / 10 + 2 * ms; }
 
 }  // namespace redlock::sim
 

@@ -70,14 +70,14 @@ TEST(a_queued_attempt, reports_no_outage_that_has_ended_in_the_same_iteration) {
 TEST(a_presumed_holder, is_not_reported_with_the_votes_of_an_attempt_that_was_too_slow) {  // W15
   expect_no_violation_in(corner::holder_presumed_after_slow_win, 5,
                          "nodes=3 clients=3 claims=20 users=3 ttl_ms=130 node_timeout_ms=40 "
-                         "wait_ms=100 min_validity_ms=117 hold_ms=100 fair=1 wakeups=1 "
+                         "wait_ms=100 min_validity_ms=105 hold_ms=100 fair=1 wakeups=1 "
                          "delay_us=15000 readers=600 owners=300");
 }
 
 TEST(a_last_attempt, is_not_put_off_by_a_late_reply_to_a_join) {  // W15
   expect_no_violation_in(corner::join_reply_after_the_wait, 10,
                          "nodes=3 clients=3 claims=20 users=3 ttl_ms=130 node_timeout_ms=40 "
-                         "wait_ms=100 min_validity_ms=117 hold_ms=100 fair=1 wakeups=1 "
+                         "wait_ms=100 min_validity_ms=105 hold_ms=100 fair=1 wakeups=1 "
                          "delay_us=15000 readers=600 owners=300");
 }
 

@@ -120,8 +120,23 @@ TEST(a_world_that_must_fail, is_one_whose_clients_write_no_markers) {  // V5
   EXPECT_EQ(found->broken.what, "a vote or the lock does not return after the faults");
 }
 
+// Each holder keeps its lease until it expires, while the others wait.
+bool has_two_holders_if_servers_gain(int ppm) {
+  const fault_profile world =
+      turned({},
+             "nodes=3 clients=3 claims=10 ttl_ms=1000 wait_ms=5000 hold_ms=3000 renews=0 "
+             "strict=1 holders_only=1 clock_guard=0 fast_nodes_ppm=" +
+                 std::to_string(ppm));
+  for (std::uint64_t seed = 1; seed <= 5; ++seed) {
+    if (const auto found = run_world(world, seed)) return found->broken.rule == "promise";
+  }
+  return false;
+}
+
+// chrony slews a clock by up to a twelfth. If it slows a client's, the servers' gain an eleventh.
 TEST(a_world_that_must_fail, is_one_whose_clocks_run_apart_faster_than_the_drift_factor) {  // B19
-  EXPECT_TRUE(first_to_break("promise", "fast_nodes_ppm=50000 strict=1"));
+  EXPECT_FALSE(has_two_holders_if_servers_gain(90'910));
+  EXPECT_TRUE(has_two_holders_if_servers_gain(150'000));
 }
 
 TEST(a_world_that_must_fail, is_one_whose_clocks_are_stepped_forward_unwatched) {  // D4

@@ -144,7 +144,7 @@ void user::await(public_call asked, operation<lease> op, bool is_stale) {
     is_waiting_ = false;
     if (!r && is_stale) work_.tokens.released.push_back(begun.token);
     if (!r && run_.profile.checks_recovery()) is_last_ = false;
-    if (!r) return;
+    if (!r.has_value()) return;
     acquired_by_ = &begun;
     rounds_since_.clear();
     lease_ = std::move(*r);

@@ -23,6 +23,7 @@
 #include "masters.h"
 #include "redlock/redlock.h"
 #include "setup.h"
+#include "was_granted.h"
 
 namespace redlock::live {
 

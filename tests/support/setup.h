@@ -27,7 +27,7 @@ namespace redlock::live {
 // Returns the value of a call that must succeed. Clang 14 has no std::source_location.
 template <class T>
 [[nodiscard]] T must(result<T> r, int line = __builtin_LINE()) {
-  if (!r) fail_at(line, r.error());
+  if (!r.has_value()) fail_at(line, r.error());
   return std::move(*r);
 }
 

@@ -8,7 +8,7 @@ redlock_test(cluster_test
           release_after_test.cc renew_ttl_test.cc stopped_test.cc election_test.cc
           extension_burst_test.cc default_timeout_test.cc short_forms_test.cc
           label_test.cc local_locks_test.cc lost_lease_test.cc waiter_hints_test.cc
-          give_up_after_test.cc
+          give_up_after_test.cc safe_defaults_test.cc
   LINK redlock::testing LABEL unit)
 redlock_compile_in_large_units(cluster_test)
 # g++ warns that TSan does not model the memory fences in Asio.

@@ -35,8 +35,8 @@ struct at_a_distance : on_cluster {
 
   at_a_distance() {
     for (lock_manager* const m : {&locks, &rival}) {
-      EXPECT_TRUE(m->acquire("warm").has_value());
-      EXPECT_TRUE(m->acquire_shared("warm shared").has_value());
+      EXPECT_TRUE(was_granted(m->acquire("warm")));
+      EXPECT_TRUE(was_granted(m->acquire_shared("warm shared")));
     }
     for (std::size_t node = 0; node < nodes.size(); ++node) nodes.delay(node, round_trip);
     attempts_before_ = locks.metrics().attempts;

@@ -80,7 +80,7 @@ TEST_F(cluster_calls, completions_on_threads_of_their_own_can_wait_for_each_othe
   std::atomic<int> granted = 0;
   for (lock_manager* manager : {&first, &second}) {
     manager->inspect_async("r").then([&granted, manager](const result<lock_status>&) {
-      if (manager->acquire("r", {.wait = wait_forever}).has_value()) ++granted;
+      if (was_granted(manager->acquire("r", {.wait = wait_forever}))) ++granted;
     });
   }
   nodes.advance(1s);

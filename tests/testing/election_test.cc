@@ -90,7 +90,7 @@ TEST_F(an_election, passes_on_after_max_hold_and_names_that_as_the_reason) {
       EXPECT_NE(terms[i].leader, terms[i + 1].leader) << i;
       EXPECT_LT(terms[i].number, terms[i + 1].number);
       EXPECT_LE(terms[i].lasted, v.max_hold - v.stop_margin);
-      EXPECT_GE(terms[i].lasted, v.max_hold - v.stop_margin - 15ms);
+      EXPECT_GE(terms[i].lasted, v.max_hold - v.stop_margin - 105ms);
       EXPECT_NE(terms[i].reason.find("max_hold"), std::string::npos) << terms[i].reason;
     }
     candidates.clear();

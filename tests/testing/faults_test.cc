@@ -49,7 +49,7 @@ TEST_F(cluster_faults, restarted_nodes_are_guarded_for_old_and_new_managers) {
   nodes.restart(0);
   nodes.stop(1);
   nodes.start(1);
-  nodes.advance(59s);
+  nodes.advance(65s);
   EXPECT_EQ(error_of(locks.acquire("r")), errc::no_quorum);
   EXPECT_EQ(error_of(lock_manager(nodes.options()).acquire("r")), errc::no_quorum);
   nodes.advance(5s);
@@ -112,7 +112,7 @@ TEST_F(cluster_faults, every_kind_of_lease_can_be_lost_in_no_time) {
   all.push_back(prefixed.acquire("permit", {.permits = 3}).value());
   all.push_back(prefixed.acquire_shared("read").value());
   all.push_back(prefixed.acquire({"b", "a"}).value());
-  all.push_back(prefixed.adopt("kept", prefixed.acquire("kept")->detach().value()).value());
+  all.push_back(prefixed.adopt("kept", prefixed.acquire("kept").value().detach().value()).value());
   for (const lease& held : all) {
     SCOPED_TRACE(held.resource());
     EXPECT_FALSE(held.stop_token().stop_requested());

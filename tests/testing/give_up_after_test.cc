@@ -68,7 +68,7 @@ TEST_F(give_up_after, hides_no_invalid_option) {
 }
 
 TEST_F(give_up_after, may_be_as_long_as_its_type_allows) {
-  EXPECT_TRUE(locks.acquire("a", {.give_up_after = wait_forever - 1ns}).has_value());
+  EXPECT_TRUE(was_granted(locks.acquire("a", {.give_up_after = wait_forever - 1ns})));
 }
 
 TEST_F(give_up_after, makes_no_acquire_wait) {
@@ -79,9 +79,9 @@ TEST_F(give_up_after, makes_no_acquire_wait) {
 }
 
 TEST_F(give_up_after, lets_an_acquire_that_did_not_queue_use_all_of_its_time) {
-  ASSERT_TRUE(locks.acquire("measure").has_value());
+  ASSERT_TRUE(was_granted(locks.acquire("measure")));
   nodes.advance(1s);
-  EXPECT_TRUE(locks.acquire("a", {.give_up_after = round_trip + 1ms}).has_value());
+  EXPECT_TRUE(was_granted(locks.acquire("a", {.give_up_after = round_trip + 1ms})));
 }
 
 TEST_F(give_up_after, counts_as_its_cause_and_names_the_silent_nodes) {
@@ -123,7 +123,7 @@ TEST_F(give_up_after, ends_the_retries_of_a_split_vote) {
     one_node.nodes = {one_node.nodes[node]};
     halves.push_back(rivals.emplace_back(one_node).acquire("a", {.wait = 1s}));
   }
-  ASSERT_GT(time_of([&] { EXPECT_FALSE(locks.acquire("a").has_value()); }), 25ms);
+  ASSERT_GT(time_of([&] { EXPECT_FALSE(was_granted(locks.acquire("a"))); }), 25ms);
   nodes.advance(1s);
   const nanoseconds took = time_of([&] {
     EXPECT_EQ(error_of(locks.acquire("a", {.give_up_after = 25ms})), errc::held_by_other);
@@ -160,7 +160,7 @@ TEST_F(give_up_after, ends_an_adoption_and_keeps_its_keys) {
   EXPECT_EQ(took, 20ms);
   EXPECT_EQ(error_of(locks.adopt("a", token, {.give_up_after = 0ms})), errc::too_slow);
   nodes.advance(1s);
-  EXPECT_TRUE(locks.adopt("a", token).has_value());
+  EXPECT_TRUE(was_granted(locks.adopt("a", token)));
 }
 
 TEST_F(give_up_after, gives_an_adoption_no_holder_to_blame) {
@@ -210,7 +210,7 @@ TEST_F(give_up_after, starts_no_queued_attempt_with_less_than_a_round_left) {
 TEST_F(give_up_after, measures_a_round_by_the_fastest_quorum) {
   for (const nanoseconds slowest : {nanoseconds{45ms}, nanoseconds{1h}}) {
     nodes.delay(2, slowest);
-    for (int i = 0; i < 20; ++i) ASSERT_TRUE(locks.acquire("measure").has_value());
+    for (int i = 0; i < 20; ++i) ASSERT_TRUE(was_granted(locks.acquire("measure")));
     nodes.advance(100ms);
     const burst all(1000, [&](std::size_t i) {
       return locks.acquire_async(std::to_string(i), {.give_up_after = 5 * round_trip});

@@ -172,7 +172,7 @@ TEST_F(the_stop_margin, comes_with_the_reason_why_renewals_fail) {
 
 TEST_F(the_stop_margin, ends_a_term_and_the_leader_campaigns_again) {
   int terms = 0;
-  election limited(locks, "e", {.ttl = 2s, .max_hold = 2s, .stop_margin = 1200ms});
+  election limited(locks, "e", {.ttl = 2s, .max_hold = 2s, .stop_margin = 1100ms});
   EXPECT_TRUE(limited.run([&](const lease& term, const std::stop_token& stop) {
     if (++terms > 1) return limited.resign();
     nodes.advance(1s);
@@ -190,7 +190,7 @@ TEST_F(a_wait, may_be_longer_than_the_ttl_and_costs_no_validity) {
     EXPECT_FALSE(waiting.has_ended());
     EXPECT_TRUE(held.release());
     nodes.advance(0s);
-    EXPECT_EQ(waiting.outcome().value().remaining(), 1s - 12ms);
+    EXPECT_EQ(waiting.outcome().value().remaining(), 1s - 102ms);
     EXPECT_TRUE(waiting.outcome()->release());
   }
 }

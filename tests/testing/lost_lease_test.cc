@@ -46,7 +46,7 @@ struct lossy_world {
   }
   [[nodiscard]] bool is_free(std::string_view resource = "r") {
     nodes.advance(1ms);
-    const bool is_granted = rival.acquire(resource, {.max_attempts = 1}).has_value();
+    const bool is_granted = was_granted(rival.acquire(resource, {.max_attempts = 1}));
     nodes.advance(1ms);
     return is_granted;
   }

@@ -10,6 +10,7 @@
 
 #include "redlock/redlock.h"
 #include "redlock/testing.h"
+#include "support/was_granted.h"
 
 namespace redlock::testing {
 

@@ -6,7 +6,7 @@ namespace redlock::testing {
 namespace {
 
 struct a_delayed_release : on_cluster {
-  [[nodiscard]] bool is_free() { return rival.acquire("r").has_value(); }
+  [[nodiscard]] bool is_free() { return was_granted(rival.acquire("r")); }
 };
 
 TEST_F(a_delayed_release, ends_the_lease_and_keeps_others_out_beyond_max_ttl_and_the_manager) {

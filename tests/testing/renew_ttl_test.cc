@@ -18,18 +18,18 @@ struct a_renewal_with_a_ttl : on_cluster {
 TEST_F(a_renewal_with_a_ttl, lengthens_the_lease_once_and_never_shortens_it) {
   for (const bool fenced : {false, true}) {
     lease held = manual({.ttl = 2s, .fenced = fenced});
-    const std::uint64_t fence = held.fence();
+    const std::uint64_t fence = fenced ? held.fence() : 0;
     EXPECT_TRUE(held.renew(50s));
-    EXPECT_EQ(held.remaining(), 50s - 502ms);
+    EXPECT_EQ(held.remaining(), 50s - 5002ms);
     EXPECT_TRUE(held.renew(1ms));
     EXPECT_TRUE(held.renew());
-    EXPECT_EQ(held.remaining(), 50s - 502ms);
+    EXPECT_EQ(held.remaining(), 50s - 5002ms);
     EXPECT_EQ(held.nodes_held(), 3U);
-    nodes.advance(49s);
+    nodes.advance(44s);
     EXPECT_EQ(error_of(rival.acquire("r")), errc::held_by_other);
     EXPECT_TRUE(held.renew());
-    EXPECT_EQ(held.remaining(), 2s - 22ms);
-    EXPECT_EQ(held.fence(), fence);
+    EXPECT_EQ(held.remaining(), 2s - 202ms);
+    EXPECT_EQ(held.has_fence() ? held.fence() : 0, fence);
     EXPECT_TRUE(held.release());
   }
 }
@@ -37,7 +37,7 @@ TEST_F(a_renewal_with_a_ttl, lengthens_the_lease_once_and_never_shortens_it) {
 TEST_F(a_renewal_with_a_ttl, stays_within_max_hold_and_says_so) {
   lease held = manual({.ttl = 2s, .max_hold = 10s});
   EXPECT_TRUE(held.renew(60s));
-  EXPECT_GT(held.remaining(), 9s);
+  EXPECT_GT(held.remaining(), 8900ms);
   EXPECT_LE(key_ttl(0), 10s);
   nodes.advance(10s);
   EXPECT_NE(held.why().value().message().find("max_hold"), std::string::npos);
@@ -56,7 +56,7 @@ TEST_F(a_renewal_with_a_ttl, joins_no_round_with_another_ttl) {
   EXPECT_LT(held.remaining(), 5s);
   nodes.advance(10ms);
   EXPECT_TRUE(longer.outcome());
-  EXPECT_GT(held.remaining(), 29s);
+  EXPECT_GT(held.remaining(), 26900ms);
   nodes.advance(10ms);
   EXPECT_TRUE(plain.outcome());
 }
@@ -67,7 +67,7 @@ TEST_F(a_renewal_with_a_ttl, is_not_confirmed_by_the_late_replies_to_a_shorter_o
   EXPECT_EQ(error_of(held.renew(3s)), errc::no_quorum);
   for (std::size_t node = 0; node < 3; ++node) nodes.delay(node, 1ms);
   EXPECT_TRUE(held.renew(30s));
-  EXPECT_GT(held.remaining(), 29s);
+  EXPECT_GT(held.remaining(), 26900ms);
   EXPECT_GT(key_ttl(0), 29s);
 }
 
@@ -115,7 +115,7 @@ TEST_F(a_renewal_with_a_ttl, may_be_as_long_as_the_longest_max_ttl) {
   lock_manager lasting(o);
   lease held = lasting.acquire("r", {.renewal = renewal::manual()}).value();
   EXPECT_TRUE(held.renew(o.max_ttl));
-  EXPECT_GT(held.remaining(), std::chrono::days{360});
+  EXPECT_GT(held.remaining(), std::chrono::days{328});
 }
 
 }  // namespace

@@ -13,7 +13,7 @@ TEST_F(the_stop_operation, ends_at_the_stop_margin_with_the_reason) {
   const started second(held.stopped_async());
   nodes.advance(1min);
   stop_all();
-  nodes.advance(3s);
+  nodes.advance(2s);
   EXPECT_FALSE(stopped.has_ended());
   while (!held.stop_token().stop_requested()) nodes.advance(10ms);
   EXPECT_TRUE(held.held());

@@ -99,7 +99,7 @@ TEST(long_waits, name_the_limit_only_if_it_ended_them) {
 TEST_F(cluster_time, a_busy_loop_of_blocking_calls_sees_a_key_expire) {
   block("r", 100ms);
   int tries = 0;
-  while (!locks.acquire("r").has_value()) ASSERT_LT(++tries, 2000);
+  while (!was_granted(locks.acquire("r"))) ASSERT_LT(++tries, 2000);
   EXPECT_GE(elapsed(), 100ms);
 }
 
@@ -249,16 +249,17 @@ TEST_F(on_cluster, every_kind_of_wait_lasts_as_long_as_it_was_asked_to) {  // G4
       EXPECT_TRUE(wait_for_it(lock_options{.wait = 300ms})) << kind;
       nodes.advance(1s);
     };
-    expect_whole_wait("plain", [&](auto w) { return waiting.acquire("r", w).has_value(); });
-    expect_whole_wait("set", [&](auto w) { return waiting.acquire({"q", "r"}, w).has_value(); });
-    expect_whole_wait("reader", [&](auto w) { return waiting.acquire_shared("r", w).has_value(); });
+    expect_whole_wait("plain", [&](auto w) { return was_granted(waiting.acquire("r", w)); });
+    expect_whole_wait("set", [&](auto w) { return was_granted(waiting.acquire({"q", "r"}, w)); });
+    expect_whole_wait("reader",
+                      [&](auto w) { return was_granted(waiting.acquire_shared("r", w)); });
     expect_whole_wait("owner", [&](auto w) {
       w.owner = "me";
-      return waiting.acquire("r", w).has_value();
+      return was_granted(waiting.acquire("r", w));
     });
     expect_whole_wait("permit", [&](auto w) {
       w.permits = 3;
-      return waiting.acquire("r", w).has_value();
+      return was_granted(waiting.acquire("r", w));
     });
   }
 }

@@ -37,7 +37,7 @@ TEST_F(a_ttl_limit, shortens_the_guard_of_its_own_node_to_outlast_that_ttl) {
   const clock::time_point restarted = nodes.now();
   ASSERT_TRUE(rival.acquire("r", {.wait = 1min}));
   EXPECT_FALSE(held.held());
-  EXPECT_LE(nodes.now() - restarted, 13s);
+  EXPECT_LE(nodes.now() - restarted, 14s);
   EXPECT_GT(rival.nodes().at(2).no_vote_for, 45s);
 }
 

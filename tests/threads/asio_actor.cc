@@ -40,7 +40,7 @@ void use_asio(trial& r, std::shared_ptr<lock_manager> locks) {
   operation<lease> op = locks->acquire_async(r.new_resource(true), {.ttl = long_ttl});
   locks.reset();
   auto granted = run_with_asio("acquire() with Asio", std::move(op), true);
-  if (!granted) return;
+  if (!granted.has_value()) return;
   r.expect("acquire() with Asio", *granted, {errc::cancelled});
   if (!*granted) return;
 

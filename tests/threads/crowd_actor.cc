@@ -116,7 +116,7 @@ void use_a_crowd(trial& r, std::shared_ptr<lock_manager> locks) {
     const open_call call("acquire() for a crowd");
     result<lease> granted = one.get();
     r.expect("acquire() for a crowd", granted, {});
-    if (granted) all.add(*std::move(granted));
+    if (granted.has_value()) all.add(*std::move(granted));
   }
   all.await_the_end();
 }

@@ -281,7 +281,7 @@ void use_a_lease(trial& r, std::shared_ptr<lock_manager> locks) {
   } else {
     r.expect("acquire()", granted, {errc::cancelled});
   }
-  if (granted) lease_user(r, *std::move(granted), o, is_contended).run();
+  if (granted.has_value()) lease_user(r, *std::move(granted), o, is_contended).run();
 }
 
 }  // namespace redlock::threads

@@ -53,7 +53,7 @@ class trial {
   // Checks the code of a result. `shut_down` is allowed once the trial is ending.
   template <class T>
   void expect(std::string_view call, const result<T>& r, std::initializer_list<errc> errors) const {
-    if (!r) expect_error(call, r.error(), errors);
+    if (!r.has_value()) expect_error(call, r.error(), errors);
   }
 
   // True if the manager's destructor has begun. It must wait for the callbacks of earlier calls.

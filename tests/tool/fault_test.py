@@ -407,7 +407,7 @@ class TheEnd(unittest.TestCase):
 
     def test_a_signal_ends_the_wait_for_the_first_guard(self) -> None:
         for number in (signal.SIGINT, signal.SIGTERM):
-            self.end(number, "-n", "4", "--guarded", "--", "false", ready="waiting 62 s")
+            self.end(number, "-n", "4", "--guarded", "--", "false", ready="waiting 68 s")
 
 
 class Guarded(InASandbox):
@@ -426,10 +426,10 @@ class Guarded(InASandbox):
         self.assertGreater(time.monotonic() - start, guard - 2)
 
     def test_with_a_ttl_limit(self) -> None:
-        self.check(12, "?ttl_limit=10s", "--ttl-limit", "10s")
+        self.check(13, "?ttl_limit=10s", "--ttl-limit", "10s")
 
     def test_with_the_default_guard(self) -> None:
-        self.check(62, "")
+        self.check(68, "")
 
 
 unittest.main(argv=[sys.argv[0], "--verbose", *sys.argv[2:]])

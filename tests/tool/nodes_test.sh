@@ -50,7 +50,7 @@ it_warns_once_of_a_node_that_can_evict() {
 }
 
 it_reports_the_guard_that_max_ttl_asks_for() {
-  local fresh=(--node "${REDLOCK_NODES%%[?]*}") guard='no vote for another 3[56][0-9]{2}[. ]'
+  local fresh=(--node "${REDLOCK_NODES%%[?]*}") guard='no vote for another 39[0-6][0-9][. ]'
   exits 69 nodes "${fresh[@]}" --max-ttl 1h
   expect_line "$scratch/exits.out" "$guard"
   answers 1 "$redlock" status "${fresh[@]}" --max-ttl 1h r

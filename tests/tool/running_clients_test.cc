@@ -45,7 +45,7 @@ TEST(a_gate, counts_a_guard_that_it_has_seen_from_the_end_of_the_load) {
   gate.sees(0s, node_state::down);
   gate.sees(7s, node_state::up, no_vote_reason::restarted);
   gate.sees(12s, node_state::up);
-  EXPECT_TRUE(gate.opens_at(7s + reconnect_time + 10201ms));
+  EXPECT_TRUE(gate.opens_at(7s + reconnect_time + 12100ms));
 }
 
 TEST(a_gate, counts_again_after_another_outage) {
@@ -53,7 +53,7 @@ TEST(a_gate, counts_again_after_another_outage) {
   gate.sees(0s, node_state::up, no_vote_reason::restarted);
   gate.sees(20s, node_state::down);
   gate.sees(100s, node_state::up);
-  EXPECT_TRUE(gate.opens_at(100s + reconnect_time + 61206ms));
+  EXPECT_TRUE(gate.opens_at(100s + reconnect_time + 72600ms));
 }
 
 TEST(a_gate, waits_for_no_node_that_votes_unless_it_follows_a_restart) {
@@ -68,7 +68,7 @@ TEST(a_gate, waits_for_no_node_that_votes_unless_it_follows_a_restart) {
 TEST(a_gate_after_a_restart, assumes_a_guard_that_a_long_load_has_hidden) {
   gate_on gate("redis://a", true, 100s);
   gate.sees(0s, node_state::up);
-  EXPECT_TRUE(gate.opens_at(reconnect_time + 102010ms));
+  EXPECT_TRUE(gate.opens_at(reconnect_time + 121000ms));
 }
 
 TEST(a_gate_after_a_restart, waits_longer_with_a_larger_drift_factor) {
@@ -90,7 +90,7 @@ TEST(a_gate_after_a_restart, waits_only_for_the_reconnect_where_all_clients_agre
 TEST(a_gate_after_a_restart, guards_a_node_that_is_not_as_durable_as_declared) {
   gate_on gate("redis://a?durable=1", true);
   gate.sees(0s, node_state::up);
-  EXPECT_TRUE(gate.opens_at(reconnect_time + 61206ms));
+  EXPECT_TRUE(gate.opens_at(reconnect_time + 72600ms));
 }
 
 }  // namespace

@@ -13,18 +13,17 @@ it_reports_a_flush_during_a_short_hold_even_if_quiet() {
   local run=("$redlock" run "${patiently[@]}" --ttl 1m --quiet)
   exits 0 "${run[@]}" calm -- true || fail "$(cat "$scratch/exits.err")"
   [ ! -s "$scratch/exits.err" ] || fail "$(cat "$scratch/exits.err")"
-  exits 7 "${run[@]}" --quorum 3 $'a\njob\e' -- \
+  exits 74 "${run[@]}" --quorum 3 $'a\njob\e' -- \
     sh -c 'for port in $0; do redis-cli -p "$port" FLUSHDB; done; exit 7' "$(node_ports)" ||
     fail "$(cat "$scratch/exits.err")"
-  [ "$(grep -cF 'it lost the key of "a\x0ajob\x1b"' "$scratch/exits.err")" = 3 ] ||
-    fail "$(cat "$scratch/exits.err")"
+  contains "$scratch/exits.err" 'lost the lock on a\x0ajob\x1b,' || fail "$(cat "$scratch/exits.err")"
 }
 
 it_reports_such_a_flush_with_once_per() {
-  exits 0 "$redlock" run "${patiently[@]}" --ttl 1m --quiet --once-per 10m job -- \
+  exits 74 "$redlock" run "${patiently[@]}" --ttl 1m --quiet --once-per 10m job -- \
     sh -c 'for port in $0; do redis-cli -p "$port" FLUSHDB; done' "$(node_ports)" ||
     fail "$(cat "$scratch/exits.err")"
-  expect_line "$scratch/exits.err" 'may have had two holders'
+  expect_line "$scratch/exits.err" 'lost the lock on job, .*the key is missing'
 }
 
 it_notes_a_past_flush_but_no_denied_one() {

@@ -22,7 +22,7 @@ using namespace redlock::tool;
 struct perform {
   int operator()(const text_request& r) const { return print(r.text), exit_code::ok; }
   int operator()(run_request r) const {
-    r.nodes.on_event = node_warning_printer(r.quiet);
+    if (!r.quiet) r.nodes.on_event = node_warning_printer();
     return run(r);
   }
   int operator()(acquire_request r) const {

@@ -72,7 +72,7 @@ class election::candidacy {
 };
 
 election::election(lock_manager& locks, std::string_view name, const election_options& o)
-    : runtime_(locks.runtime_), name_(name), value_(o.value), options_(o) {
+    : runtime_(locks.runtime_), name_(name), options_(o) {
   // Checked here, since run() is often on a thread whose result nobody looks at until shutdown.
   const options& all = locks.runtime_->options();
   detail::check_resource(all.key_prefix, name).value();
@@ -105,9 +105,10 @@ operation<lease> election::campaign_async(std::stop_token stop) {
     config.first_pause = pause_between_terms;
   }
   if (!rt->in_child()) rt->inventory().add_candidate(this, name_);
-  return detail::make_operation<lease>(rt, [rt, config, name = name_, value = value_,
+  return detail::make_operation<lease>(rt, [rt, config, name = name_, value = options_.value,
                                             stop = std::move(stop)](detail::recipient<lease> w) {
-    detail::lease_state::begin(rt, {name}, config, {.label = value, .is_campaign = true}, stop, w);
+    detail::lease_state::begin(rt, {name}, config,
+                               {.label = std::string(value), .is_campaign = true}, stop, w);
   });
 }
 
@@ -124,13 +125,13 @@ result<void> election::run_terms(const term_function& lead, const std::stop_toke
 
   while (!resigned.stop_requested()) {
     result<lease> term = campaign(resigned);
-    if (!term && term.error().code() == errc::cancelled) break;
-    if (!term) return std::move(term).error();
+    if (!term.has_value() && term.error().code() == errc::cancelled) break;
+    if (!term.has_value()) return std::move(term).error();
     const auto is_leader = [&] { return !term->why(); };  // neither lost nor about to expire
     if (is_leader() && !resigned.stop_requested()) lead(*term, resigned);
     const bool is_finished = is_leader();
-    static_cast<void>(term->release());  // if unconfirmed, the keys expire as after a crash
-    if (is_finished) break;
+    const result<void> released = term->release();  // if unconfirmed, the keys expire
+    if (is_finished && (released || released.error() != errc::lost)) break;
   }
   return {};
 }

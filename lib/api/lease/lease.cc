@@ -7,6 +7,7 @@
 
 #include "api/lease/lease_state.h"
 #include "api/runtime/call.h"
+#include "redlock/detail/option_name.h"
 
 namespace redlock {
 namespace {
@@ -61,7 +62,9 @@ lease& lease::operator=(lease&& other) noexcept {
 
 lease::~lease() { drop(std::move(state_)); }
 
-bool lease::held() const noexcept { return expires_at() != clock::time_point{}; }
+bool lease::held() const volatile& noexcept {
+  return const_cast<const lease&>(*this).expires_at() != clock::time_point{};
+}
 
 clock::time_point lease::expires_at() const noexcept {
   return state_ != nullptr ? state_->valid_until() : clock::time_point{};
@@ -93,7 +96,19 @@ std::string_view lease::token() const noexcept {
   return state_ != nullptr ? std::string_view(state_->token()) : std::string_view{};
 }
 
-std::uint64_t lease::fence() const noexcept { return state_ != nullptr ? state_->fence() : 0; }
+bool lease::has_fence() const noexcept { return state_ != nullptr && state_->fence() != 0; }
+
+std::uint64_t lease::fence() const {
+  if (state_ == nullptr) return 0;
+  if (!has_fence()) {
+    throw lock_error({errc::invalid_argument, "the lease has no fence: acquire it with " +
+                                                  detail::lock_option("fenced").text()});
+  }
+  return state_->fence();
+}
+
+bool lease::has_failed() const noexcept { return state_ != nullptr && state_->has_failed(); }
+failure& lease::kept_failure() const noexcept { return state_->kept_failure(); }
 
 std::size_t lease::nodes_held() const noexcept { return held() ? state_->nodes_held() : 0; }
 

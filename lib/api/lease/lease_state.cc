@@ -34,6 +34,17 @@ constexpr const char* max_hold_reached = "the lock has been held for as long as 
 // The code is too_slow, but the message does not say so, since nothing was slow.
 failure max_hold_warning() { return failure_saying(errc::too_slow, max_hold_reached); }
 
+// Returns the object in `slot`, which owns it. The first of several threads to make one wins.
+template <class T, class Make>
+T& made_once(std::atomic<T*>& slot, Make make) {
+  T* found = slot.load();
+  if (found == nullptr) {
+    auto made = std::make_unique<T>(make());
+    if (slot.compare_exchange_strong(found, made.get())) found = made.release();
+  }
+  return *found;
+}
+
 // Returns a failure with the same answers of the nodes.
 failure restated(const failure& why, errc code, std::string explanation) {
   return failure(code, why.votes(), {why.nodes().begin(), why.nodes().end()},
@@ -71,7 +82,10 @@ class lease_state::limit_timer final : private client::timer {
 lease_state::lease_state(std::shared_ptr<runtime> rt, std::vector<std::string> resources)
     : runtime_(std::move(rt)), resources_(std::move(resources)) {}
 
-lease_state::~lease_state() { delete token_.load(); }
+lease_state::~lease_state() {
+  delete token_.load();
+  delete kept_failure_.load();
+}
 
 void lease_state::refuse(runtime& rt, recipient<lease> w, failure why) {
   rt.driver().status().count([&](metrics& m) { ++m.failures[why.code()]; });
@@ -236,15 +250,28 @@ std::stop_token lease_state::stop_token() {
 }
 
 const std::string& lease_state::token() const {
-  const std::string* text = token_.load();
-  if (text == nullptr) {
-    auto made = std::make_unique<std::string>();
+  return made_once(token_, [this] {
+    std::string text;
     const std::string_view name =
         label().empty() ? runtime_->driver().config().client_name : label();
-    protocol::append_token(*made, {operation_id_, attempt_, name});
-    if (token_.compare_exchange_strong(text, made.get())) text = made.release();
+    protocol::append_token(text, {operation_id_, attempt_, name});
+    return text;
+  });
+}
+
+bool lease_state::has_failed() const noexcept {
+  if (valid_until() != clock::time_point{}) return false;
+  // A lease that has run out has no reason yet, and can only end as lost.
+  return in_child() || !validity_.has_ended() || stop_.reason()->code() != errc::not_held;
+}
+
+failure& lease_state::kept_failure() const noexcept {
+  try {
+    return made_once(kept_failure_, [this] { return *why(); });
+  } catch (const std::bad_alloc&) {
+    thread_local failure code_alone = errc::lost;
+    return code_alone;
   }
-  return *text;
 }
 
 std::optional<failure> lease_state::why() const {
@@ -538,11 +565,12 @@ void lease_state::set_awaited_by_close(bool is_awaited) noexcept {
   runtime_->count_awaited_releases(is_awaited ? 1 : -1);
 }
 
-void lease_state::on_released(bool confirmed, const std::function<failure()>& votes) noexcept {
-  if (confirmed) set_awaited_by_close(false);
-  if (!confirmed) record_.not_released();
+void lease_state::on_released(client::release_outcome how,
+                              const std::function<failure()>& votes) noexcept {
+  if (how.is_confirmed) set_awaited_by_close(false);
+  if (!how.is_confirmed) record_.not_released();
   if (releasing_.target == nullptr) return;
-  deliver(releasing_, confirmed ? result<void>{} : result<void>(votes()));
+  deliver(releasing_, how.has_failed() ? result<void>(votes()) : result<void>{});
 }
 
 void lease_state::on_destroyed() noexcept {

@@ -62,6 +62,8 @@ class lease_state final : public client::lock_observer,
   [[nodiscard]] std::size_t nodes_held() const noexcept { return nodes_held_.load(); }
   [[nodiscard]] std::stop_token stop_token();
   [[nodiscard]] std::optional<failure> why() const;
+  [[nodiscard]] bool has_failed() const noexcept;        // see lease::has_failed()
+  [[nodiscard]] failure& kept_failure() const noexcept;  // see lease::kept_failure()
   [[nodiscard]] std::span<const std::string> resources() const noexcept { return resources_; }
   [[nodiscard]] const std::string& token() const;
   [[nodiscard]] std::uint64_t fence() const noexcept { return record_.fence(); }
@@ -116,7 +118,8 @@ class lease_state final : public client::lock_observer,
   void on_expiring() noexcept override;
   void on_overdue() noexcept override;
   void on_lost(failure why) noexcept override;
-  void on_released(bool confirmed, const std::function<failure()>& votes) noexcept override;
+  void on_released(client::release_outcome how,
+                   const std::function<failure()>& votes) noexcept override;
   bool on_closing() noexcept override;
   bool is_abandoned() const noexcept override { return has_let_go_; }
   void on_destroyed() noexcept override;
@@ -141,10 +144,12 @@ class lease_state final : public client::lock_observer,
   const std::shared_ptr<runtime> runtime_;
   const std::vector<std::string> resources_;
 
-  // Set before the handle exists, except the token's text, which is built on first use.
+  // Set before the handle exists, except the token's text and the kept failure, which are built
+  // on first use.
   core::operation_id operation_id_{};
   clock::time_point wait_cut_at_ = platform::never;
   mutable std::atomic<const std::string*> token_{nullptr};
+  mutable std::atomic<failure*> kept_failure_{nullptr};
   // A validity that reaches this time has been capped by max_hold. Until the grant, the value is a
   // duration since the epoch.
   clock::time_point capped_from_ = platform::never;

@@ -17,7 +17,8 @@ runtime::runtime(redlock::options o, client::settings s, std::unique_ptr<platfor
 bool runtime::wait(std::condition_variable_any& changed, std::unique_lock<std::mutex>& lock,
                    const std::stop_token& stop, nanoseconds limit,
                    const std::function<bool()>& done) const {
-  if (limit == wait_forever) {
+  // The standard library adds the limit to its clock's time, which overflows after 292 years.
+  if (limit >= std::chrono::years{100}) {
     changed.wait(lock, stop, done);
   } else {
     timed_wait(changed, lock, stop, limit, done);

@@ -333,7 +333,6 @@ void lock_session::release_unsignalled(core::time_point now) noexcept {
 
 void lock_session::send_release(core::time_point now) noexcept {
   coordinator_.before_release(wait_context());
-  if (is_held()) evidence_.start(nodes().view().reachable());
   step({input_kind::release}, now, [&](core::outbox& out) { op_.release(now, out); });
   // Record the other waiters now, since the next local waiter starts before this release is
   // answered.
@@ -456,9 +455,6 @@ void lock_session::on_result(const core::command& c, const protocol::node_reply&
   if (r.answer != answer::yes || c.mode != core::lock_mode::exclusive) {
     coordinator_.before_reply(reply, r.owners, owner(), wait_context());
   }
-  if (c.what == core::verb::release && evidence_.on_reply(reply, op_.lock(), now)) [[unlikely]] {
-    services_.nodes.on_lost_key(key(), evidence_.unexplained(op_.lock().lease(), nodes()), now);
-  }
   const bool is_discounted = services_.tracer != nullptr && op_.lock().discounts(reply);
   step({.what = input_kind::on_reply, .reply = &reply, .is_discounted = is_discounted}, now,
        [&](core::outbox& out) { op_.on_reply(reply, now, out); });
@@ -501,13 +497,29 @@ void lock_session::notify(core::event e, core::time_point now) noexcept {
     }
     services_.keys.on_granted(key_state_, *this, now);
   }
-  if (e == core::event::released || e == core::event::unconfirmed)
+  if (e == core::event::released || e == core::event::unconfirmed) {
     coordinator_.note_others(wait_context());
+    if (op_.error() == errc::lost && op_.lock().state() == core::lock_state::ended)
+      warn_of_lost_keys(now);
+  }
   if (e == core::event::renew_failed || e == core::event::unconfirmed) set_failing(has_lease_);
   if (e == core::event::renewed) set_failing(false);
   const auto next = notifier_.notify(e, op_, [this](errc code) { return failure_for(code); });
   if (next == lease_notifier::follow_up::stop_signalled) stop_signalled(now);
   if (next == lease_notifier::follow_up::holder_saw_expiry) lose(now);
+}
+
+// The warning is for the operator, so it leaves out the nodes whose loss has a known cause.
+void lock_session::warn_of_lost_keys(core::time_point now) noexcept {
+  const core::held_lease& lease = op_.lock().lease();
+  const core::time_point confirmed_at = lease.confirmed_at();
+  const core::node_set lost = op_.lock().round().lost_before_release() & lease.confirmed_nodes();
+  core::node_set unexplained;
+  for (const core::node_id n : lost& nodes().view().up) {
+    const bool was_guarded = nodes().table().guard_status(n).until > confirmed_at;
+    if (!was_guarded && !nodes()[n].may_be_unguarded_successor(confirmed_at)) unexplained.insert(n);
+  }
+  services_.nodes.on_lost_key(key(), unexplained, now);
 }
 
 void lock_session::set_has_lease(bool has_lease) noexcept {

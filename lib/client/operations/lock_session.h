@@ -14,7 +14,6 @@
 #include "client/operations/command_encoder.h"
 #include "client/operations/config_cache.h"
 #include "client/operations/operation_tracer.h"
-#include "client/operations/release_evidence.h"
 #include "client/operations/round_timeout.h"
 #include "client/operations/session.h"
 #include "client/operations/vote_report.h"
@@ -68,7 +67,9 @@ class lease_notifier {
         return follow_up::stop_signalled;
       case core::event::released:
       case core::event::unconfirmed:
-        observer_->on_released(e == core::event::released, [&] { return explain(op.error()); });
+        observer_->on_released(
+            {.is_confirmed = e == core::event::released, .was_lost = op.error() == errc::lost},
+            [&] { return explain(op.error()); });
         break;
     }
     return follow_up::none;
@@ -265,6 +266,7 @@ class lock_session final : public session, public sender, public core::local_que
   void set_failing(bool is_failing) noexcept;
   void on_new_state(core::lock_operation::state before, core::time_point now) noexcept;
   void watch_nodes() noexcept;
+  void warn_of_lost_keys(core::time_point now) noexcept;
   void send_release(core::time_point now) noexcept;
   void trace(const operation_input& input) const noexcept;
   void on_deadline(core::time_point now) noexcept;
@@ -307,7 +309,6 @@ class lock_session final : public session, public sender, public core::local_que
   [[no_unique_address]] round_timeout timeout_;
   core::attempt_id attempts_ = 0;  // The last attempt that was counted in the metrics.
   wait_coordinator coordinator_;
-  release_evidence evidence_;
 };
 
 }  // namespace redlock::client

@@ -120,11 +120,14 @@ class multi_lock_session::member_observer final : public lock_observer {
 
   bool is_abandoned() const noexcept override { return !is_current(); }
 
-  void on_released(bool confirmed, const std::function<failure()>& votes) noexcept override {
+  void on_released(release_outcome how, const std::function<failure()>& votes) noexcept override {
     if (!is_current() || set_->is_lost_) return;
-    if (!confirmed && !set_->unconfirmed_) set_->unconfirmed_ = set_->named(i_, votes());
+    release_outcome& all = set_->release_outcome_;
+    if (how.was_lost ? !all.was_lost : how.has_failed() && !all.has_failed())
+      set_->release_failure_ = set_->named(i_, votes());
+    all = {all.is_confirmed && how.is_confirmed, all.was_lost || how.was_lost};
     if (++set_->released_ < set_->members_.size()) return;
-    set_->observer_->on_released(!set_->unconfirmed_, [this] { return *set_->unconfirmed_; });
+    set_->observer_->on_released(all, [this] { return *set_->release_failure_; });
   }
 
   bool on_closing() noexcept override {

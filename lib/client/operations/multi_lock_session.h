@@ -102,9 +102,10 @@ class multi_lock_session final : public session,
   core::multi_lock_fsm plan_;
   std::vector<member> members_;
   failure why_ = errc::too_slow;  // The error to report if the set fails: the last refusal, if any.
-  std::optional<failure> setback_;      // The last refusal or failed renewal before the grant.
-  std::size_t released_ = 0;            // The number of resources whose release has ended.
-  std::optional<failure> unconfirmed_;  // The first release that no quorum confirmed.
+  std::optional<failure> setback_;          // The last refusal or failed renewal before the grant.
+  std::size_t released_ = 0;                // The number of resources whose release has ended.
+  release_outcome release_outcome_;         // Of those resources together.
+  std::optional<failure> release_failure_;  // The first loss among them, or else the first failure.
   bool has_reported_ = false;  // True once the observer knows whether the set was acquired.
   bool is_expiring_ = false;
   bool is_lost_ = false;

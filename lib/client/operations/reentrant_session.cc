@@ -293,7 +293,7 @@ void reentrant_session::release(core::time_point now) noexcept {
   } else {
     shared_acquire& from = *acquire_;
     const std::unique_ptr<reentrant_session> self = from.take_out(*this);
-    observer_->on_released(true, {});
+    observer_->on_released({}, {});
     observer_->on_destroyed();
     // After a loss or shutdown, the session waits until every member's stop signal has fired. The
     // member that has just left may have been the last one without a signal.

@@ -164,8 +164,8 @@ class shared_acquire final : public lock_observer,
   bool on_closing() noexcept override;
   bool is_abandoned() const noexcept override { return members_.empty(); }
 
-  void on_released(bool confirmed, const std::function<failure()>& votes) noexcept override {
-    for (const auto& member : members_) member->observer_->on_released(confirmed, votes);
+  void on_released(release_outcome how, const std::function<failure()>& votes) noexcept override {
+    for (const auto& member : members_) member->observer_->on_released(how, votes);
   }
 
   void on_destroyed() noexcept override;

@@ -39,6 +39,13 @@ struct grant {
   core::time_point capped_from{};
 };
 
+struct release_outcome {
+  bool is_confirmed = true;  // A quorum has replied.
+  bool was_lost = false;     // Too few nodes still had the key (R7).
+
+  [[nodiscard]] bool has_failed() const noexcept { return was_lost || !is_confirmed; }
+};
+
 // lock_observer: receives the events of a session. Its functions must return at once, and may call
 // the session only from a posted job.
 class lock_observer {
@@ -92,9 +99,8 @@ class lock_observer {
   // and afterwards call session::stop_signalled() or release the lease.
   virtual void on_lost(failure why) noexcept = 0;
 
-  // A requested release has ended. `confirmed` is true if a quorum has confirmed it. Calling
-  // `votes` builds a failure that lists each node's answer.
-  virtual void on_released(bool confirmed, const std::function<failure()>& votes) noexcept = 0;
+  // A requested release has ended. Calling `votes` builds a failure that lists each node's answer.
+  virtual void on_released(release_outcome how, const std::function<failure()>& votes) noexcept = 0;
 
   // The manager is closing while the lease is held. The observer must act as for on_lost(). Returns
   // false if the holder's own release is on its way, which may be a release_after(). A set calls

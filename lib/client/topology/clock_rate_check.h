@@ -22,8 +22,8 @@ class clock_rate_check {
   [[nodiscard]] bool shows_gain(const core::clock_sample& s) noexcept;
 
  private:
-  static constexpr double least_factor = 0.001;       // Sound clocks differ by less.
-  static constexpr core::milliseconds tolerance{50};  // Half the drift of the default TTL.
+  static constexpr double least_factor = 0.001;  // Sound clocks differ by less.
+  static constexpr core::milliseconds tolerance{50};
 
   double rate_;
   core::clock_sample base_;  // The earlier sample that gives the strictest bound.

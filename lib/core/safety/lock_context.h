@@ -3,6 +3,8 @@
 #ifndef REDLOCK_LIB_CORE_SAFETY_LOCK_CONTEXT_H
 #define REDLOCK_LIB_CORE_SAFETY_LOCK_CONTEXT_H
 
+#include <optional>
+
 #include "core/safety/lease_config.h"
 #include "core/safety/release_tracker.h"
 #include "core/safety/types.h"
@@ -32,6 +34,8 @@ struct lock_context {
   attempt_id attempt = 0;  // The number of the latest attempt.
   permit_id permit = 0;    // The permit that the latest attempt asks for; 0 for other locks.
   lock_state state = lock_state::idle;
+  // The node on which the release has woken a waiter, or may have. Only the lead wakes one (W2).
+  std::optional<node_id> waker = {};
   errc error = errc::not_held;  // The reason for the latest failure.
 
   [[nodiscard]] bool is_held() const noexcept {

@@ -198,7 +198,8 @@ lock_fsm::outcome lock_fsm::finish_release(outbox& out) noexcept {
   const bool keeps_keys = round_.kind() == round_kind::last_extension;
   round_.close();
   context_.state = keeps_keys ? lock_state::detached : lock_state::ended;
-  context_.error = keeps_keys && round_.is_key_lost() ? errc::lost : errc::no_quorum;
+  const bool is_lost = keeps_keys ? round_.is_key_lost() : !round_.lost_before_release().empty();
+  context_.error = is_lost ? errc::lost : errc::no_quorum;
   out.emit(round_.has_won() ? event::released : event::unconfirmed);
   return keeps_keys ? outcome::none : outcome::released;
 }
@@ -314,6 +315,11 @@ bool lock_fsm::wants(const command& c, time_point now) const noexcept {
 }
 
 void lock_fsm::on_written(const command& c, time_point now) noexcept {
+  if (round_.kind() == round_kind::release && c.what == verb::release &&
+      c.attempt == context_.attempt &&
+      (c.queue == queueing::wake_and_reserve || c.queue == queueing::wake_only)) {
+    round_.on_waker(c.node, lease_.confirmed_nodes().contains(c.node));
+  }
   if (c.what >= verb::release) return;
   if (c.what == verb::refill && !c.options.extends_only) lease_.keys().kept.erase(c.node);
   context_.releases.on_written(c, config().expired_by(now, c.ttl));
@@ -354,7 +360,7 @@ void lock_fsm::on_reply(const reply& r, time_point now, outbox& out) noexcept {
     context_.releases.on_released(r, connected.contains(n),
                                   std::min(config().resend_pause, config().effective_timeout()),
                                   now);
-    round_.on_release_reply(r);
+    round_.on_release_reply(r, now < lease_.valid_until());
   } else if (r.to.what < verb::release) {
     on_key_reply(r, now);
   }

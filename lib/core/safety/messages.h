@@ -112,7 +112,7 @@ struct command {
   round_id round = 0;      // The round, or the series of refills, that the command belongs to.
   // True for a release that is sent again. It is written after other commands.
   bool is_resent : 1 = false;
-  // True for a release that the client has repeated at once after an error. The core ignores this.
+  // True for a release that the client has repeated at once after an error.
   bool is_retried : 1 = false;
   // True for an extra refill, which is sent after a failed refill or a reconnect (N8). False for
   // the ordinary refill after a successful round.

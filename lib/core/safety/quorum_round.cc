@@ -83,6 +83,7 @@ void quorum_round::open_release(node_set awaited, time_point now,
                                 round_patience patience) noexcept {
   reset(round_kind::release, milliseconds{0}, never, now, patience);
   awaited_ = awaited - cut_off_;
+  without_key_ = {};
 }
 
 round_id quorum_round::close_as_success() noexcept {
@@ -184,14 +185,46 @@ void quorum_round::check_hint(std::uint64_t servers_time, time_point now) noexce
   fence_->correct_hint(at_start, micros(context_.config->attempt_limit) / 5);
 }
 
-void quorum_round::on_release_reply(const reply& r) noexcept {
+void quorum_round::on_release_reply(const reply& r, bool is_valid) noexcept {
   if (kind_ != round_kind::release || r.to.attempt != context_.attempt) return;
-  cast(r.to.node, r.answer, vote_of_release);
+  const node_id n = r.to.node;
+  // An earlier copy of the release may have deleted the key or woken a waiter unseen (R7).
+  const bool is_first = votes_.pending().contains(n) && !r.to.is_resent && !r.to.is_retried &&
+                        r.to.queue != queueing::drop_reservation;
+  cast(n, r.answer, vote_of_release);
+  const vote said = vote_of(r.answer);
+  if (!is_first || said == vote::fault) return;
+  if (context_.waker == n && r.waiting == 0) context_.waker.reset();
+  if (said == vote::no && is_valid) without_key_.insert(n);
+}
+
+// True if the release has proved a loss, or would if all of `unanswered` lacked the key too.
+bool quorum_round::release_shows_loss(node_set unanswered) const noexcept {
+  // No rival can have had the vote of a node that is guarded for a known cause.
+  const node_set lacking = (without_key_ | unanswered) - guarded_nodes(round_kind::adopt);
+  if (!context_.blocks_quorum(lacking)) return false;
+  // A woken waiter can take the key over on the other nodes, before the release gets there (T2).
+  // That explains every missing key, unless the node that woke it had lost the key itself.
+  const std::optional<node_id> waker = context_.waker;
+  return !waker || unanswered.contains(*waker) || (waker_had_key_ && lacking.contains(*waker));
+}
+
+// Returns the nodes whose replies to a release could prove a loss. A node whose connection has
+// broken gets a second copy, which proves nothing.
+node_set quorum_round::may_prove_release_lost() const noexcept {
+  const node_set unanswered = votes_.pending() - cut_off_;
+  return kind_ == round_kind::release && release_shows_loss(unanswered) ? unanswered : node_set{};
+}
+
+node_set quorum_round::lost_before_release() const noexcept {
+  if (!release_shows_loss({})) return {};
+  return context_.waker ? node_set{*context_.waker} : without_key_;
 }
 
 // If a node replies that it lacks the key, record that even if the reply belongs to an earlier
-// round (N3).
+// round (N3). A release takes no such evidence, since the key may have expired by then (R7).
 void quorum_round::on_renewal_reply(const reply& r) noexcept {
+  if (kind_ == round_kind::release) return;
   if (r.answer == answer::yes) without_key_.erase(r.to.node);
   if (vote_of(r.answer) != vote::no) return;
   without_key_.insert(r.to.node);
@@ -218,7 +251,7 @@ bool quorum_round::is_decided() const noexcept {
   // A round that has failed still waits for replies that could change its error code (G4, N3).
   if (!has_won()) return is_late_ || has_timed_out_ || (!may_prove_loss() && !may_prove_outage());
   if (assigns_fence()) return acks().size() >= context_.config->quorum;
-  return (awaited_ & votes_.pending()).empty();
+  return awaited().empty();
 }
 
 bool quorum_round::is_key_lost() const noexcept { return context_.blocks_quorum(without_key_); }

@@ -121,7 +121,13 @@ class quorum_round {
   // Checks the hint of a fenced attempt that has its quorum. `servers_time` is the servers' time at
   // `now`, in microseconds (F1).
   void check_hint(std::uint64_t servers_time, time_point now) noexcept;
-  void on_release_reply(const reply& r) noexcept;
+  // A release that may wake a waiter has been written to node n, which had the key or not (R7).
+  void on_waker(node_id n, bool had_key) noexcept {
+    context_.waker = n;
+    waker_had_key_ = had_key;
+  }
+  // `is_valid`: the lease's validity has not passed yet, so its keys cannot have expired.
+  void on_release_reply(const reply& r, bool is_valid) noexcept;
   // Notes whether the node has the key, from its reply to a renewal of any round.
   void on_renewal_reply(const reply& r) noexcept;
   void on_refilled(node_set nodes) noexcept { without_key_ = without_key_ - nodes; }
@@ -158,14 +164,20 @@ class quorum_round {
   [[nodiscard]] bool has_won() const noexcept { return votes_.result() == verdict::won; }
   // Returns the nodes whose replies the round is still waiting for.
   [[nodiscard]] node_set awaited() const noexcept {
-    return has_won() ? awaited_ & votes_.pending() : votes_.pending();
+    if (!has_won()) return votes_.pending();
+    return (awaited_ | (without_key_.empty() ? node_set{} : may_prove_release_lost())) &
+           votes_.pending();
   }
   // Returns the nodes that said yes and, if this round assigns a fence, have accepted that fence.
   [[nodiscard]] node_set acks() const noexcept;
   // Returns the nodes that lacked the key at their last renewal, and have not been refilled since.
+  // From the start of a release, they are those that lacked it at that release.
   [[nodiscard]] node_set without_key() const noexcept { return without_key_; }
   // True if so many nodes lack the key that no quorum can have it.
   [[nodiscard]] bool is_key_lost() const noexcept;
+  // If the replies to a release have proved that the lease had lost its quorum of keys, returns the
+  // nodes that certainly lacked the key before the release. Otherwise the set is empty (R7).
+  [[nodiscard]] node_set lost_before_release() const noexcept;
   // The error to report for a renewal or adoption that has failed.
   [[nodiscard]] errc renewal_error() const noexcept;
   // True if a queued acquire, raise or renewal is still worth writing (R3).
@@ -209,17 +221,20 @@ class quorum_round {
   }
   [[nodiscard]] bool assigns_fence() const noexcept;
   [[nodiscard]] bool may_prove_loss() const noexcept;
+  [[nodiscard]] bool release_shows_loss(node_set unanswered) const noexcept;
+  [[nodiscard]] node_set may_prove_release_lost() const noexcept;
   [[nodiscard]] bool may_prove_outage() const noexcept;
   [[nodiscard]] answer why_not_asked(node_id n) const noexcept;
 
   lock_context& context_;
   std::unique_ptr<fencing> fence_;  // Null unless the lock is fenced.
   [[no_unique_address]] ballot votes_;
-  round_kind kind_ : 4 = round_kind::closed;
+  round_kind kind_ : 3 = round_kind::closed;
   bool has_timed_out_ : 1 = false;
   bool is_late_ : 1 = false;
   bool is_raising_ : 1 = false;  // True until a quorum has accepted the fence of raise_fence().
   bool may_await_reconnects_ : 1 = false;  // See round_patience.
+  bool waker_had_key_ : 1 = false;         // See on_waker().
   round_id id_ = 0;
   round_id last_id_ = 0;  // The last ID given to a round or to a series of refills.
   node_set unasked_;  // The nodes that get the request once they have answered an earlier command.

@@ -8,6 +8,7 @@
 #include <cmath>
 
 #include "python/native/process.h"
+#include "redlock/detail/node_entries.h"
 #include "redlock/election.h"
 
 namespace redlock::python {
@@ -103,7 +104,10 @@ struct keywords {
 inline options manager_options(const keywords& read) {
   options o;
   if (const nb::object nodes = read.given["nodes"]; nb::isinstance<nb::list>(nodes)) {
-    for (nb::handle uri : nodes) o.nodes.emplace_back(converted<std::string>("a node", uri));
+    std::vector<detail::node_entry> entries;
+    for (nb::handle uri : nodes)
+      entries.push_back(detail::parse_entry(converted<std::string>("a node", uri)));
+    o.nodes = detail::nodes_of(entries);
   } else if (nodes.is_none()) {
     o = options::from_environment();
   } else {
@@ -149,8 +153,8 @@ struct request {
     if (nanoseconds interval{0}; read("renew_every", interval)) {
       lock.renewal = interval.count() == 0 ? renewal::manual() : renewal::every(interval);
     }
-    if (read("owner", owner)) lock.owner = owner;
-    if (read("label", label)) lock.label = label;
+    if (std::string owner; read("owner", owner)) lock.owner = owner;
+    if (std::string label; read("label", label)) lock.label = label;
     if (is_shared && (resources.size() != 1 || lock.permits != 0)) {
       throw nb::value_error("shared is for one resource, and cannot be combined with permits");
     }
@@ -160,7 +164,6 @@ struct request {
   std::vector<std::string> resources;
   lock_options lock{.wait = wait_forever};
   bool is_shared = false;
-  std::string owner, label;
 };
 
 // Gives the library's messages the names of the keywords, such as tls_key_file for tls.key_file.

@@ -30,7 +30,7 @@ class call {
   template <class T>
   void start(operation<T> what) {
     std::move(what).then([to = state_](result<T> r) noexcept {
-      if (!r) return to->finish(std::move(r).error());
+      if (!r.has_value()) return to->finish(std::move(r).error());
       if constexpr (std::is_void_v<T>) {
         to->finish({});
       } else {

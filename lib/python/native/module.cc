@@ -48,7 +48,7 @@ struct manager {
 
   std::unique_ptr<grant> acquire(const request& r, nb::handle wait) {
     lock_manager& l = locks();
-    auto started = std::make_unique<grant>(current, !r.owner.empty());
+    auto started = std::make_unique<grant>(current, !r.lock.owner.empty());
     lock_options o = r.lock;
     if (!wait.is_none()) convert("timeout", wait, o.wait);
     o.stop = started->cancellation();
@@ -79,7 +79,7 @@ struct candidate {
     convert("name", given["name"], name);
     read("ttl", chosen.ttl, "max_hold", chosen.max_hold, "poll_interval", chosen.poll_interval);
     if (nanoseconds margin{0}; read("stop_margin", margin)) chosen.stop_margin = margin;
-    if (read("value", value)) chosen.value = value;
+    if (std::string value; read("value", value)) chosen.value = value;
     here();
   }
 
@@ -104,7 +104,7 @@ struct candidate {
   }
 
   manager& of;
-  std::string name, value;
+  std::string name;
   election_options chosen;
   const lock_manager* made_for = nullptr;
   std::unique_ptr<election> current;
@@ -249,7 +249,7 @@ void define(nb::module_& m) {
       .def("has_owner", &grant::has_owner)
       .def("held", [](grant& g) { return g.use().held(); })
       .def("remaining", [](grant& g) { return g.use().remaining().count(); })
-      .def("fence", [](grant& g) { return g.granted().fence(); })
+      .def("fence", [](grant& g) { return g.granted().has_fence() ? g.granted().fence() : 0; })
       .def("token", [](grant& g) { return decoded(g.granted().token()); })
       .def("why", [](grant& g) { return described(g.why()); })
       .def("trouble", trouble)

@@ -54,25 +54,25 @@ class Block:
 
     def leave(self, release: Call, error: BaseException | None) -> None:
         """Waits for the `release` that has started, and raises LockLost after a loss."""
-        loss = self.end(error)
+        may_raise, loss = self.end(error)
         try:
             wait(release)
         finally:
             _native.note_end()
-        _report(release, loss, error)
+        _report(release, may_raise, loss, error)
 
     async def leave_async(self, release: Call, error: BaseException | None) -> None:
-        loss = self.end(error)
+        may_raise, loss = self.end(error)
         try:
             # A coroutine that is being closed cannot await. Its `finally` may pass no error.
             if not isinstance(sys.exception() if error is None else error, GeneratorExit):
                 await wait_async(release)
         finally:
             _native.note_end()
-        _report(release, loss, error)
+        _report(release, may_raise, loss, error)
 
-    def end(self, error: BaseException | None) -> str | None:
-        """Returns the message of the LockLost to raise, if any."""
+    def end(self, error: BaseException | None) -> tuple[bool, str | None]:
+        """Returns whether LockLost may replace `error`, and the message of a loss so far."""
         may_replace = error is None or isinstance(error, (Exception, GeneratorExit))
         if self.stop:
             if dispatcher := self.dispatcher():
@@ -80,12 +80,15 @@ class Block:
             task = self.task() if self.cancelled_for else None
             if task and task.uncancel() <= self.cancellations:
                 may_replace = may_replace or isinstance(error, asyncio.CancelledError)
-        return (self.cancelled_for or self.grant.trouble()) if may_replace else None
+        return may_replace, self.cancelled_for or self.grant.trouble()
 
 
-def _report(release: Call, loss: str | None, error: BaseException | None) -> None:
-    if (failure := release.error()) and failure[0] == "no_quorum":
-        message = "a release is unconfirmed, so its keys will expire: %s"
-        _background.logger.warning(message, failure[1])
-    if loss:
+def _report(release: Call, may_raise: bool, loss: str | None, error: BaseException | None) -> None:
+    if failure := release.error():
+        if failure[0] == "no_quorum":
+            message = "a release is unconfirmed, so its keys will expire: %s"
+            _background.logger.warning(message, failure[1])
+        elif failure[0] == "lost":
+            loss = loss or failure[1]
+    if loss and may_raise:
         raise LockLost(loss) from error

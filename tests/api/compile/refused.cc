@@ -17,6 +17,15 @@ int test_a_temporary(lock_manager& locks) {
   return locks.acquire_async("x").future().get() ? 4 : 5;      // refused: deleted
 }
 
+int look_into_a_temporary(lock_manager& locks) {
+  if (locks.acquire("x").has_value()) return 1;     // refused: deleted
+  if (locks.acquire("x")->held()) return 2;         // refused: deleted
+  if (locks.acquire("x").value()) return 3;         // refused: deleted
+  if (*locks.acquire("x")) return 4;                // refused: deleted
+  if (locks.acquire("x").value().held()) return 5;  // refused: this
+  return (*locks.acquire("x")).held() ? 6 : 7;      // refused: this
+}
+
 void drop_what_matters(lock_manager& locks) {
   locks.acquire("x");                           // refused: nodiscard
   locks.acquire("x").value();                   // refused: nodiscard

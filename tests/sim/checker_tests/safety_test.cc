@@ -71,7 +71,7 @@ class a_first_guard : public quiet_world {
  protected:
   static constexpr const char* too_long = "a new client does not count its guard from the record";
   static constexpr real started = 50 * ms;
-  static constexpr ns slack = 7 * ms;  // What the checker allows for drift and rounding.
+  static constexpr ns slack = 16 * ms;  // What the checker allows for drift and rounding.
 
   a_first_guard() : quiet_world("deny_queues=1 errors=1 clock_back=1 pause=1 slow=1") {
     servers_[0].recorded = 0;

@@ -25,7 +25,7 @@ class a_new_deployment : public scripted_world, public ::testing::WithParamInter
 TEST_P(a_new_deployment, grants_locks_up_to_its_ttl_limit_once_that_has_passed) {
   node_.ttl_limit = 10s;
   start(node_);
-  pass((GetParam() == topology::standalone ? 10'200 : 13'100) * ms);
+  pass((GetParam() == topology::standalone ? 11'100 : 14'200) * ms);
   EXPECT_NE(try_lock(), "granted");
   pass(2'000 * ms);
   EXPECT_EQ(try_lock(), "granted");

@@ -10,6 +10,7 @@
 #include "redlock/lock_manager.h"
 #include "sim/layout.h"
 #include "sim/owners/machine_platform.h"
+#include "support/was_granted.h"
 
 namespace redlock::sim {
 

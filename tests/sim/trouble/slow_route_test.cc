@@ -206,7 +206,7 @@ int lost_with_delays(ns least, ns most, const options& o = {}) {
 
 // These are the statements of "What a lease survives" in docs/guarantees.md.
 TEST(late_replies, cost_no_lease_if_their_delay_is_steady) {
-  EXPECT_EQ(lost_with_delays(4'500 * ms, 4'500 * ms), 0);
+  EXPECT_EQ(lost_with_delays(4'000 * ms, 4'000 * ms), 0);
 }
 
 TEST(late_replies, with_uneven_delays_cost_leases_unless_they_are_within_hung_timeout) {
@@ -214,7 +214,7 @@ TEST(late_replies, with_uneven_delays_cost_leases_unless_they_are_within_hung_ti
   EXPECT_EQ(lost_with_delays(0, 990 * ms), 0);
   options o;
   o.hung_timeout = 5s;
-  EXPECT_EQ(lost_with_delays(200 * ms, 4'500 * ms, o), 0);
+  EXPECT_EQ(lost_with_delays(200 * ms, 4'000 * ms, o), 0);
 }
 
 }  // namespace

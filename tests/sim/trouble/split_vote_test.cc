@@ -36,7 +36,7 @@ class a_split_vote : public ::testing::Test {
         start(c, prefix).then([&](result<lease> r) { outcomes.push_back(std::move(r)); });
       }
       while (outcomes.size() < clients_.size()) world_.pass(10 * ms);
-      EXPECT_EQ(std::ranges::count(outcomes, true, &result<lease>::has_value), 1) << prefix;
+      EXPECT_EQ(std::ranges::count(outcomes, true, was_granted), 1) << prefix;
     }
   }
 

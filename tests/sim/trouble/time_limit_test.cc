@@ -336,7 +336,7 @@ TEST(calls_that_start_late, still_report_an_outage) {
   default_world world(deployment_kind::standalone);
   lock_manager& locks = world.add_client(false, prompt());
   pause_servers(world, 400 * ms);
-  ASSERT_FALSE(locks.acquire(lock_keys[0], {.give_up_after = time_allowed}).has_value());
+  ASSERT_FALSE(was_granted(locks.acquire(lock_keys[0], {.give_up_after = time_allowed})));
   start_late(world, locks, 2'000);
   EXPECT_EQ(locks.metrics().failures[errc::no_quorum], 2'001U);
 }

@@ -1,4 +1,4 @@
-// The warnings `clock_rate` and `lost_keys` appear with their cause, and change nothing else. The
+// The warnings `clock_rate` and `lost_keys` appear with their cause. The
 // random worlds check that they never appear without it.
 
 #include "sim/trouble/default_world.h"
@@ -27,16 +27,17 @@ class a_warning : public on_each_topology {
   }
 
   template <class Fault>
-  void hold_during(result<lease> held, Fault fault) {
+  void hold_during(result<lease> held, bool is_lost, Fault fault) {
     ASSERT_EQ(outcome_of(held), "ok");
     world_.pass(20 * ms);
     fault();
-    EXPECT_EQ(outcome_of(held->release()), "ok");
+    const std::string end = outcome_of(held->release());
+    EXPECT_TRUE(is_lost ? end.find("the lease was lost") != end.npos : end == "ok") << end;
     world_.pass(20 * ms);
   }
 
   void lose_all_keys_of(result<lease> held) {
-    hold_during(std::move(held), [this] {
+    hold_during(std::move(held), /*is_lost=*/true, [this] {
       for (server& s : world_.nodes.servers()) s.lose_locks();
     });
   }
@@ -46,10 +47,10 @@ class a_warning : public on_each_topology {
 
 TEST_P(a_warning, names_a_fast_clock_once_and_ends_five_minutes_later) {
   const auto events = std::make_shared<int>(0);
-  options counting;
+  options counting{.drift_factor = 0.01};
   counting.on_event = [events](const event& e) { *events += e.is_warning() ? 1 : 0; };
   lock_manager& locks = world_.add_client(false, counting);
-  const lock_manager& tolerant = world_.add_client(false, {.drift_factor = 0.2});
+  const lock_manager& tolerant = world_.add_client();
   const result<lease> held = locks.acquire(lock_keys[0]);
   *events = 0;
   set_rate(first_master(), 83'333);
@@ -67,7 +68,7 @@ TEST_P(a_warning, names_a_fast_clock_once_and_ends_five_minutes_later) {
 }
 
 TEST_P(a_warning, tells_a_rate_just_above_the_factor_from_changing_delays_below_it) {
-  const lock_manager& locks = world_.add_client();
+  const lock_manager& locks = world_.add_client(false, {.drift_factor = 0.01});
   set_rate(first_master(), 9'900);
   for (int i = 0; i < 10; ++i) {
     first_master().lag = i % 2 == 0 ? 150 * ms : 0;
@@ -131,7 +132,8 @@ TEST_P(a_warning, follows_lost_keys_although_the_release_wakes_a_waiter) {
 
 TEST_P(a_warning, needs_the_loss_of_the_quorum) {
   lock_manager& locks = world_.add_client();
-  hold_during(locks.acquire(lock_keys[0]), [this] { first_master().lose_locks(); });
+  hold_during(locks.acquire(lock_keys[0]), /*is_lost=*/votes() == 1,
+              [this] { first_master().lose_locks(); });
   EXPECT_EQ(texts(locks, "lost_keys").size(), votes() == 1 ? 1U : 0U);
 }
 

@@ -72,21 +72,27 @@ bool shows_lost_keys(const failure& why) {
   return why.code() == errc::lost && lacking > why.votes().nodes - why.votes().quorum;
 }
 
-// Ends the lease, and leaves its keys until `keys_until` if that is still to come.
-void release_at(lease& l, clock::time_point keys_until, const run_request& r) {
-  if (const auto left = keys_until - clock::now(); left > left.zero()) {
-    if (const auto kept = l.release_after(left); !kept) {
-      warn(fmt::format(
-          "cannot keep the lock on {} for --once-per, so the job may run again early: {}",
-          printable(names_of(r)), printable_message(kept.error().message())));
-      if (shows_lost_keys(kept.error()))
-        warn("warning: its keys were gone, so the lock may have had two holders during the job");
-    }
-  } else if (const auto released = l.release(); !released) {
-    warn(fmt::format("cannot release the lock on {}, which ends by itself after at most {}: {}",
-                     printable(names_of(r)), to_text(r.lock.ttl),
-                     printable_message(released.error().message())));
+// Ends the lease, and leaves its keys until `keys_until` if that is still to come. Returns false if
+// the keys were gone, so that the job may have run beside another holder.
+bool release_at(lease& l, clock::time_point keys_until, const run_request& r) {
+  const auto left = keys_until - clock::now();
+  const bool keeps_keys = left > left.zero();
+  const result<void> ended = keeps_keys ? l.release_after(left) : l.release();
+  if (ended) return true;
+  const std::string names = printable(names_of(r));
+  if (shows_lost_keys(ended.error())) {
+    warn(fmt::format("lost the lock on {}, perhaps while the job ran: {}", names,
+                     printable_message(detail::cause_text(ended.error()))));
+    return false;
   }
+  const std::string why = printable_message(ended.error().message());
+  warn(keeps_keys
+           ? fmt::format(
+                 "cannot keep the lock on {} for --once-per, so the job may run again early: {}",
+                 names, why)
+           : fmt::format("cannot release the lock on {}, which ends by itself after at most {}: {}",
+                         names, to_text(r.lock.ttl), why));
+  return true;
 }
 
 // Runs the job, ends the lease unless it was lost, and returns the exit code.
@@ -144,8 +150,7 @@ int run_under(lock_manager& locks, lease& l, watched_job& work, const run_reques
   const auto keys_until = is_unwanted ? since : since + r.once_per;
   // The keys of the grant already cover a period of up to one TTL.
   if (keys_until - since > r.lock.ttl) await_quorum(locks, l, r.lock.ttl, keys_until, signals);
-  release_at(l, keys_until, r);
-  return is_overdue ? exit_code::lost : status;
+  return release_at(l, keys_until, r) && !is_overdue ? status : exit_code::lost;
 }
 
 }  // namespace

@@ -23,7 +23,7 @@ namespace {
 using std::chrono::nanoseconds;
 
 constexpr const char* clock_fix =
-    "run chrony with maxslewrate 3000 on all servers and clients; never step the clock of a "
+    "run chrony with maxslewrate 40000 on all servers and clients; never step the clock of a "
     "running server, but follow docs/procedures.md#correct-a-servers-clock";
 
 constexpr const char* hidden_info_fix =

@@ -14,13 +14,10 @@
 namespace redlock::tool {
 
 // Returns an options::on_event that prints each warning of a node once, even across reconnections.
-// With `is_quiet`, it prints only `lost_keys`, which is about this very job.
-[[nodiscard]] inline std::function<void(const redlock::event&)> node_warning_printer(
-    bool is_quiet = false) {
-  return [is_quiet, printed = std::set<std::string>()](const redlock::event& e) mutable {
+[[nodiscard]] inline std::function<void(const redlock::event&)> node_warning_printer() {
+  return [printed = std::set<std::string>()](const redlock::event& e) mutable {
     constexpr std::size_t lines_max = 1000;
     for (const node_warning& w : e.node.warnings) {
-      if (is_quiet && w.code != "lost_keys") continue;
       const std::string line =
           "warning: " + printable(e.node.node) + ": " + printable_message(w.text);
       if (printed.size() < lines_max && printed.insert(line).second) warn(line);

@@ -13,7 +13,7 @@ std::string as_json(const lease& held) {
   out["resource"] = std::string(held.resource());
   out["token"] = std::string(held.token());
   out["valid_ms"] = std::chrono::floor<std::chrono::milliseconds>(held.remaining()).count();
-  out["fence"] = held.fence() != 0 ? json(held.fence()) : json(nullptr);
+  out["fence"] = held.has_fence() ? json(held.fence()) : json(nullptr);
   return as_line(out);
 }
 

@@ -54,7 +54,8 @@ std::chrono::seconds restart_guard_of(const standalone_options& o) {
   endpoint master;
   master.ttl_limit = o.ttl_limit;
   // A server counts its uptime in whole seconds, so a new client waits for one more (D3).
-  const auto with_drift = detail::guarded_ttl(client, master) * (1 + client.drift_factor);
+  const auto with_drift = detail::guarded_ttl(client, master) * (1 + client.drift_factor) +
+                          std::chrono::milliseconds{2};
   return std::chrono::ceil<std::chrono::seconds>(with_drift) + std::chrono::seconds{1};
 }
 

@@ -1,0 +1,69 @@
+// A release fails if the keys of its short hold were deleted, on real servers (R7).
+
+#include "redlock/election.h"
+#include "support/live.h"
+
+namespace redlock::live {
+namespace {
+
+// Deletes the key on the first `count` nodes, once all have it.
+void delete_key(masters& nodes, const std::string& resource, std::size_t count) {
+  ASSERT_TRUE(eventually([&] { return nodes.count(key_of(resource)) == nodes.size(); }));
+  for (std::size_t n = 0; n < count; ++n) nodes[n].require({"DEL", key_of(resource)});
+}
+
+TEST(a_release_after_a_deletion, fails_for_every_lock_type_if_a_rival_could_enter) {
+  for (const std::size_t size : {1U, 3U, 5U}) {
+    masters nodes(size);
+    connected_manager locks(nodes.options());
+    connected_manager rival(nodes.options());
+    int number = 0;
+    for (lock_options type : {lock_options{}, {.fenced = true}, {.owner = "a"}, {.permits = 2}}) {
+      const std::string resource = std::to_string(++number);
+      type.ttl = 60s;
+      lease held = must(locks.acquire(resource, type));
+      delete_key(nodes, resource, size / 2 + 1);
+      const lease intruder = must(rival.acquire(resource, {.wait = 30s}));
+      EXPECT_TRUE(failed_with(errc::lost, held.release())) << size << ' ' << resource;
+      EXPECT_TRUE(intruder.held());
+    }
+  }
+}
+
+TEST(a_release_after_a_deletion, succeeds_if_only_a_minority_lacks_the_key) {
+  masters nodes(5);
+  connected_manager locks(nodes.options());
+  lease held = must(locks.acquire("r", {.ttl = 60s}));
+  delete_key(nodes, "r", 2);
+  EXPECT_TRUE(succeeded(held.release()));
+}
+
+TEST(a_release_after_a_deletion, names_the_resource_of_a_set) {
+  masters nodes(3);
+  connected_manager locks(nodes.options());
+  lease held = must(locks.acquire({"a", "b", "c"}, {.ttl = 60s}));
+  delete_key(nodes, "b", 3);
+  const result<void> released = held.release();
+  ASSERT_TRUE(failed_with(errc::lost, released));
+  EXPECT_EQ(released.error().resource(), "b");
+}
+
+TEST(a_release_after_a_deletion, fails_with_and_repeats_a_term) {
+  masters nodes(1);
+  connected_manager locks(nodes.options());
+  const result<int> value = locks.with("r", {.ttl = 60s}, [&](const lease&) {
+    delete_key(nodes, "r", 1);
+    return 7;
+  });
+  EXPECT_TRUE(failed_with(errc::lost, value));
+
+  int terms = 0;
+  election vote(locks, "e", {.ttl = 60s});
+  EXPECT_TRUE(succeeded(vote.run([&](const std::stop_token&) {
+    if (++terms == 1) delete_key(nodes, "e", 1);
+  })));
+  EXPECT_EQ(terms, 2);
+}
+
+}  // namespace
+}  // namespace redlock::live
