@@ -18,7 +18,7 @@
 # Start a rollout only while all three pods are ready: the disruption budget does not limit it.
 #
 # The AOF and the volumes are for clients that still have durable=1 in their URIs. Those trust an
-# empty node, so if you replace a volume, keep its pod down for the guard time, by default 62 s
+# empty node, so if you replace a volume, keep its pod down for the guard time, by default 73 s
 # (docs/procedures.md#replace-a-server-at-the-same-address). To change `replicas`, follow
 # docs/procedures.md#change-the-node-list.
 #
@@ -101,11 +101,11 @@ spec:
             # counts its restart guard from when it reaches the new pod, which a DNS cache can delay
             # by 30 s. Holders refill their locks meanwhile.
             #
-            # Use the guard time (docs/procedures.md#the-guard-time) plus 33: 95 by default, and 120
-            # with a drift factor of 0.2. If all clients set ttl_limit=10s, 45 is enough, or 48 with
+            # Use the guard time (docs/procedures.md#the-guard-time) plus 33: 106 by default, and 120
+            # with a drift factor of 0.2. If all clients set ttl_limit=10s, 46 is enough, or 48 with
             # that factor. minReadySeconds cannot replace this, because drains ignore it.
             - name: READY_UPTIME
-              value: "95"
+              value: "106"
           ports:
             - name: redis
               containerPort: 6379

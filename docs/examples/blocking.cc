@@ -16,7 +16,6 @@ int main() {
   // Others see the label as the holder. The host and process ID let an operator find this process.
   std::array<char, 128> host{};
   gethostname(host.data(), host.size() - 1);
-  // The option is only a view, so keep the string in a variable: `o.label = a + b;` would dangle.
   const std::string label = std::string(host.data()) + ':' + std::to_string(getpid()) + " job 17";
 
   // The lease renews itself after each third of its TTL until it is released.

@@ -39,7 +39,7 @@ class account {
   }
 
  private:
-  // Every unfenced lease has the fence 0, so accepting it would protect nothing.
+  // An unfenced lease of a C program has the fence 0, so accepting it would protect nothing.
   static std::string checked(std::uint64_t fence) {
     if (fence == 0) throw std::invalid_argument("the lease has no fence: set .fenced = true");
     return std::to_string(fence);

@@ -41,7 +41,7 @@ inline asio::awaitable<redlock::result<void>> run_scheduler(redlock::election& e
   using asio::experimental::awaitable_operators::operator||;
   for (;;) {
     auto term = co_await redlock::async(election.campaign_async(), asio::use_awaitable);
-    if (!term) co_return term.error();
+    if (!term.has_value()) co_return term.error();
     auto ended = co_await (redlock::async(term->stopped_async(), asio::use_awaitable) ||
                            repeat_task(*term, plan));
     if (ended.index() == 1) std::rethrow_exception(std::get<1>(ended));

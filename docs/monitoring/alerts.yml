@@ -167,7 +167,7 @@ groups:
           action: >-
             Run `redlock nodes` to see the cause.
             restarted: check for a crash loop. promoted: check for repeated failovers.
-            unverified: allow INFO. clock stepped: run chrony with maxslewrate 3000, and step a
+            unverified: allow INFO. clock stepped: run chrony with maxslewrate 40000, and step a
             clock only while its server is stopped, as docs/procedures.md describes.
             `redlock doctor` shows which clock is wrong; it may be another master's.
 
@@ -183,7 +183,7 @@ groups:
             Run `redlock doctor`. eviction: give the locks a server of their own, since noeviction
             would make a full cache or queue fail. restart_guard: see docs/your-redis.md.
             unlisted_sentinels: list all Sentinels in the URI.
-            clock_rate: set chrony's maxslewrate to 3000 on servers and clients.
+            clock_rate: set chrony's maxslewrate to 40000 on servers and clients.
             lost_keys: the client's log names the resource; look for a flush or a forced release.
 
       # The remaining rules need the probe, and are silent without it.
