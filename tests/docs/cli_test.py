@@ -76,7 +76,8 @@ class TheTool(unittest.TestCase):
         self.assertEqual(self.sh(f"{run} --quiet silent -- sleep 1"), "")
         delete = "; ".join(f"redis-cli -p {s.port} DEL redlock:lost >/dev/null" for s in SERVERS)
         for flags in ("", "--once-per 10m"):
-            said = self.sh(f"redlock run --quiet {flags} lost -- sh -c 'sleep 1; {delete}' || echo $?")
+            job = f"sh -c 'sleep 1; {delete}'"
+            said = self.sh(f"redlock run --quiet {flags} lost -- {job} || echo $?")
             self.assertRegex(said, r"\Aredlock: lost the lock on lost.*missing.*\n74\n\Z")
 
 

@@ -496,12 +496,12 @@ class command_line {
         "--cluster", [r] { r->topology = topology::cluster; },
         "Start a Redis Cluster with a replica in each shard");
     app.add_flag("--guarded", r->standalone.is_guarded,
-                 "Keep nothing on disk, as in production, so that a master has no vote for 62 s "
+                 "Keep nothing on disk, as in production, so that a master has no vote for 68 s "
                  "after each start; CMD starts after the first such guard");
     app.add_value(
         "--ttl-limit", "DURATION",
         [r](const std::string& s) { r->standalone.ttl_limit = parse_ttl_limit(s); },
-        "Put this ttl_limit into the URIs; 10s shortens each guard to 12 s");
+        "Put this ttl_limit into the URIs; 10s shortens each guard to 13 s");
   }
 
   void add_fault() {
