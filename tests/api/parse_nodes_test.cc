@@ -89,9 +89,12 @@ TEST(an_entry_without_a_scheme, must_not_differ_from_any_other) {
                            {"redis+cluster://a?votes=1", "a Sentinel group or a cluster"}};
   for (const auto& [odd, cause] : table) {
     for (const std::string gap : {",", ", ", ";", " ", "\n"}) {
+      const auto joined = [&gap](std::string first, const std::string& second) {
+        return first.append(gap).append(second);
+      };
       for (const std::string& list :
-           {odd + gap + "b" + gap + "c", "b" + gap + odd + gap + "c", "b" + gap + "c" + gap + odd,
-            "[\"b\"" + gap + "'" + odd + "']"}) {
+           {joined(joined(odd, "b"), "c"), joined(joined("b", odd), "c"),
+            joined(joined("b", "c"), odd), joined("[\"b\"", "'").append(odd).append("']")}) {
         expect_refusal(list, "has no scheme");
         expect_refusal(list, cause);
       }

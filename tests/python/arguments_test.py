@@ -80,7 +80,7 @@ def test_every_time_refuses_what_is_no_duration(locks, function, option):
     ("lock", {"renew_every": 1e-12}, "renew_every must be at least 1 ms"),
     ("lock", {"max_hold": Fraction(1, 2)}, "^max_hold must be .* but is 500 ms"),
     ("lock", {"min_validity": 20}, r"\(min_validity\)"),
-    ("lock", {"stop_margin": 9}, "^stop_margin of 9 s"),
+    ("lock", {"stop_margin": 8}, "^stop_margin of 8 s"),
     ("lock", {"retry_delay": 2, "retry_max": 1}, r"^retry_max must be between retry_delay \(2 s"),
     ("lock", {"permits": -1}, "^permits must be at least 0"),
     ("lock", {"permits": 2**32 + 1}, "^permits must be at least 0"),

@@ -17,7 +17,7 @@ from entries import WAYS, Service, Wrapper, in_generator, plain_with
 from rig import PATIENCE, PATIENT, is_free, is_refused, run, sandbox
 from support.live import ask, wait_until
 
-AT_MARGIN = {"ttl": 60, "stop_margin": 59, "renew_every": 0}
+AT_MARGIN = {"ttl": 60, "stop_margin": 53.6, "renew_every": 0}
 
 
 async def raised_by(leave, error):
