@@ -12,7 +12,8 @@ current=$(realpath "$1")
 released=$REDLOCK_RELEASED
 
 # The arguments of `run` for each lock kind, separated by commas. Each includes the resource r.
-readonly kinds='r --fence,r q,r --shared,r --owner=a,r --owner=b,r --permits=1,r --permits=2,r'
+readonly kinds='r --fence,r --resource=q,r --shared,r --owner=a,r --owner=b,r
+  --permits=1,r --permits=2,r'
 
 # Both versions get the ACL that the baseline documents, as in a fleet that upgrades only its clients.
 use_released_acl() {
