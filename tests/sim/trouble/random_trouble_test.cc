@@ -12,7 +12,7 @@ namespace {
 
 // The slowest replies that a lease with the default TTL survives, by docs/guarantees.md.
 struct slowest_replies {
-  ns master = 4'500 * ms;
+  ns master = 4'000 * ms;
   ns cluster_master = 2'500 * ms;
   ns sentinel = 1'300 * ms;
 };
@@ -130,7 +130,7 @@ TEST(random_trouble, beyond_each_limit_does_lose_a_lease) {
     }
     return false;
   };
-  EXPECT_TRUE(loses([](auto seed) { return after_slow_replies(seed, {.master = 5'500 * ms}); }));
+  EXPECT_TRUE(loses([](auto seed) { return after_slow_replies(seed, {.master = 5'000 * ms}); }));
   EXPECT_TRUE(
       loses([](auto seed) { return after_slow_replies(seed, {.cluster_master = 3'200 * ms}); }));
   EXPECT_TRUE(loses([](auto seed) { return after_slow_replies(seed, {.sentinel = 3'000 * ms}); }));
