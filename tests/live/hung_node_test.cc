@@ -113,20 +113,21 @@ TEST(an_operation_that_times_out, ends_neither_its_connection_nor_what_else_wait
   options o = ways.options({.node_timeout = 10min, .hung_timeout = 10min});
   o.fairness = false;  // the one that does not answer may lead
   connected_manager locks(std::move(o));
-  nodes.set(1, key_of("short"), "other", 60s);
-  nodes.set(1, key_of("long"), "other", 60s);
+  // A silent minority would be suspected early, which ends both operations.
   ways[0].hold(direction::replies);
+  ways[1].hold(direction::replies);
   pending<lease> later(locks.acquire_async("long", {.ttl = 60s}));
-  const failure refused = must_fail(errc::held_by_other, locks.acquire("short", {.ttl = 3s}));
-  EXPECT_EQ(count(refused, answer::timed_out), 1U) << refused.message();
+  const failure refused = must_fail(errc::no_quorum, locks.acquire("short", {.ttl = 3s}));
+  EXPECT_EQ(count(refused, answer::timed_out), 2U) << refused.message();
   EXPECT_FALSE(later.ended());
 
   ways[0].pass(direction::replies);  // that of the operation that has ended, too
+  ways[1].pass(direction::replies);
   const result<lease> held = later.take();
   EXPECT_TRUE(succeeded(held));
   const lease next = must(locks.acquire("next", {.ttl = 60s}));
   EXPECT_TRUE(eventually([&] { return next.nodes_held() == 3; }));
-  EXPECT_TRUE(nodes.reach_count(key_of("short"), 1));
+  EXPECT_TRUE(nodes.reach_count(key_of("short"), 0));
   EXPECT_EQ(locks.nodes()[0].connects, 1U);
 }
 

@@ -20,8 +20,8 @@ class recent_warnings {
   bool on_clock_gain(core::time_point now) {
     return raise({"clock_rate",
                   "its clock has gained more on this client's than the drift factor allows, so a "
-                  "lock can get two holders: limit the slew rate on both hosts (chrony: "
-                  "maxslewrate 3000)"},
+                  "lock can get two holders: use the default drift factor, or limit the slew rate "
+                  "on both hosts"},
                  now);
   }
 
