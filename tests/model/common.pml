@@ -57,6 +57,13 @@
      assume_lists_raised_first: A TTL limit is changed as the runbook says.
    - assume_promotion_stays: `INFO` shows a promotion for two polls, or the server was a replica for
      less than one.
+   - assume_count_not_reset: No `CONFIG RESETSTAT` follows an eviction before a client has seen it.
+   - assume_script_flush_counted: `INFO` shows a `SCRIPT FLUSH` that comes with a flush.
+   - assume_trace_loadable: No client votes without the trace, unless none can load it.
+   - assume_policy_known: A server evicts nothing within 5 s of being allowed to.
+   - assume_no_old_client: All clients read the stamp.
+   - assume_no_durable_restart: A durable node does not restart within a guard before or after a loss.
+   - assume_no_swap_back: No `SWAPDB` brings an old stamp back.
    - assume_four_endpoints: If an endpoint without witnesses can lead to two masters at once, the
      list has four endpoints. Quorums of three endpoints may share only that one. */
 

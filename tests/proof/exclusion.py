@@ -81,17 +81,17 @@ class State(Facts):
     server_clock: Table = number(NODE)
     started: Table = number(NODE)  # The start of the process, by its own clock.
     expiry: Table = number(TOKEN, NODE)  # That of the key with this token; past if there is none.
-    saved_expiry: Table = number(TOKEN, NODE)  # The latest that any of the node's files may have.
     lost_at: Table = number(NODE)  # History: when it last lost data,
-    lost_ttl: Table = number(NODE)  # and the lowest ttl_max since then.
+    lost_ttl: Table = number(NODE)  # the lowest ttl_max since then,
+    kept_running: Table = flag(NODE)  # and whether that was a flush or an eviction.
 
     # A client's connections
     clock: Table = number(TOKEN)
     connected: Table = flag(TOKEN, NODE)  # It has had a handshake with the running process.
     guard_until: Table = number(TOKEN, NODE)  # guard::status::until
     renewals_from: Table = number(TOKEN, NODE)  # renewal_guard::until
-    kept: Table = flag(TOKEN, NODE)  # key_tracker::kept
-    may_create: Table = flag(TOKEN, NODE)  # An acquire or refill went to the running process.
+    confirmed: Table = number(TOKEN, NODE)  # key_tracker::confirmed_until
+    kept_from: Table = number(TOKEN, NODE)  # key_tracker::has_kept
 
     # A token and its lease
     used: Table = flag(TOKEN)
@@ -125,9 +125,8 @@ def initially(s: State) -> list[Value]:
         every(lambda t: s.longest_ttl[t] == 0),
         every(lambda t: Not(Or(s.used[t], s.pending[t], s.held[t], s.promised[t], s.released[t],
                                s.detached[t], s.adopted[t]))),
-        every(lambda t, n: And(s.expiry[t, n] == 0, s.saved_expiry[t, n] == 0)),
-        every(lambda t, n: Not(Or(s.connected[t, n], s.kept[t, n], s.may_create[t, n],
-                                  s.asked[t, n], s.yes[t, n]))),
+        every(lambda t, n: s.expiry[t, n] == 0),
+        every(lambda t, n: Not(Or(s.connected[t, n], s.asked[t, n], s.yes[t, n]))),
     ]
 
 
@@ -139,14 +138,17 @@ def is_active(s: State, t: Token) -> Term:
     return Or(s.pending[t], s.held[t])
 
 
-def is_possible_ttl(s: State, t: Token, ttl: Term) -> Term:
-    """After an adoption or the end of the lease, a key may have a TTL that no round has had."""
-    return Or(ttl <= s.longest_ttl[t], s.adopted[t], Not(is_active(s, t)))
+def has_waited(s: State, since: Term, ms: Term) -> Term:
+    """The wait may be measured on the fastest clock."""
+    return RATE * (s.now - since) >= ms
 
 
-def relies_on_kept(s: State, t: Token, n: Node) -> Term:
-    """N9's exception for kept keys needs an unverified node, which no adopter has."""
-    return And(unverified[t, n], Not(s.adopted[t]))
+def has_old_stamp(s: State, n: Node) -> Term:
+    """The stamp can show no guard only if this is true. tests/model/stamps.pml checks that.
+
+    A stamp may show none after a restart, since the restart guard takes over.
+    """
+    return Or(Not(s.kept_running[n]), has_waited(s, s.lost_at[n], formulas.guard_length(s.ttl_max)))
 
 
 # ---- The theorems ----
@@ -201,43 +203,47 @@ def tick(s: State) -> None:
         lambda t: s.valid_until[t] + If(s.detached[t], on_client[t] - elapsed, 0))
 
 
+def lose_data(s: State, n: Node, keeps_running: bool) -> None:
+    s.lost_at[n] = s.now
+    s.lost_ttl[n] = s.ttl_max
+    s.kept_running[n] = keeps_running
+
+
 def start_process(s: State, n: Node) -> None:
     """A new process takes the node's place. Votes of the old one may still reach their clients."""
     s.need(rule("assume_durable_keeps_data", Not(s.durable[n])))
     s.started[n] = s.server_clock[n]
-    s.lost_at[n] = s.now
-    s.lost_ttl[n] = s.ttl_max
+    lose_data(s, n, keeps_running=False)
     s.connected[..., n] = False
     s.asked[..., n] = False
-    if rule("assume_no_command_crosses_a_restart", True, without=False):
-        s.may_create[..., n] = False
 
 
 @step
 def restart(s: State, n: Node) -> None:
     """A server restarts, empty or from a file of any age. Code: none.
 
-    If its clock is set back meanwhile, the file's keys last longer, and expired ones can return.
-    A server that stays stopped for the size of that step only seems to have stood still. Repeated
-    restarts stand for that time, each of which may start an unexpired key's TTL again.
-
-    A restart that loses nothing, as that of a durable node, is only a pause.
+    The file's keys may have any expiry, as they do if the clock is set back meanwhile. A restart
+    that loses nothing, as that of a durable node, is only a pause.
     """
     in_file = Table(NUMBER, TOKEN)
-
-    def may_be_in_file(t: Token) -> Term:
-        starts_again = And(s.saved_expiry[t, n] > s.server_clock[n],
-                           is_possible_ttl(s, t, in_file[t] - s.server_clock[n] - 1))
-        may_return = rule("assume_no_expired_key_returns", Not(unverified[t, n]))
-        return Or(in_file[t] <= s.saved_expiry[t, n], starts_again,
-                  And(s.saved_expiry[t, n] > 0, may_return))
-
-    s.need(every(may_be_in_file),
+    s.need(every(lambda t: Or(s.used[t], in_file[t] == 0)),
            every(lambda a, b: Implies(conflict(a, b), Or(in_file[a] <= s.server_clock[n],
                                                          in_file[b] <= s.server_clock[n]))))
     s.expiry.assign_all(lambda t, m: If(m == n, in_file[t], s.expiry[t, m]))
-    s.saved_expiry.assign_all(lambda t, m: greater(s.saved_expiry[t, m], s.expiry[t, m]))
     start_process(s, n)
+
+
+@step
+def forget(s: State, n: Node) -> None:
+    """A running server loses any of its keys, in a flush or by eviction. Code: none.
+
+    An acquire or adoption that is on its way gets no vote, since the stamp is read behind it.
+    """
+    survives = Table(FLAG, TOKEN)
+    s.expiry.assign_all(lambda t, m: If(And(m == n, Not(survives[t])), 0, s.expiry[t, m]))
+    lose_data(s, n, keeps_running=True)
+    if rule("D10_stamp_follows_the_vote", True, without=False):
+        s.asked.assign_all(lambda t, m: And(s.asked[t, m], Not(And(m == n, s.pending[t]))))
 
 
 @step
@@ -245,7 +251,6 @@ def replace(s: State, n: Node) -> None:
     """An empty server, whose clock may show any time, replaces the node's. Code: none."""
     s.server_clock[n] = greater(unknown(NUMBER), 0)
     s.expiry[..., n] = 0
-    s.saved_expiry[..., n] = 0
     start_process(s, n)
     s.started[n] = rule("assume_new_server_starts_later", s.started[n], without=unknown(NUMBER))
 
@@ -264,7 +269,28 @@ def set_key(s: State, t: Token, n: Node, ttl: Term, creates: Term) -> None:
     expiry = rule("N1_never_shortens", greater(s.expiry[t, n], wanted), without=wanted)
     s.expiry.assign_all(lambda b, m: If(And(m == n, conflict(b, t)), 0, s.expiry[b, m]))
     s.expiry[t, n] = expiry
-    s.saved_expiry[t, n] = greater(s.saved_expiry[t, n], expiry)
+
+
+def is_clear(s: State, t: Token, n: Node) -> Term:
+    """No guard suggests that the node has forgotten a vote for an attempt that is still open."""
+    return And(s.connected[t, n], rule("N9_wait", s.clock[t] >= s.renewals_from[t, n]),
+               rule("N9_reads_stamp", has_old_stamp(s, n)))
+
+
+def is_unbroken(s: State, t: Token, n: Node) -> Term:
+    return rule("N9_confirmation_lasts", s.clock[t] < s.confirmed[t, n])
+
+
+def confirm(s: State, t: Token, n: Node, until: Term, needs_no_wait: Term) -> None:
+    """A yes continues the node's series of confirmations, or begins one.
+
+    The client does this when the reply arrives. By then, the series can only have more gaps.
+    """
+    kept_from, continues = unknown(NUMBER), is_unbroken(s, t, n)
+    s.need(Or(needs_no_wait, And(continues, kept_from >= s.kept_from[t, n]),
+              rule("N9_new_key_waits", kept_from >= s.clock[t] + formulas.renewal_wait())))
+    s.kept_from[t, n] = kept_from
+    s.confirmed[t, n] = greater(s.confirmed[t, n], until)
 
 
 @step
@@ -273,26 +299,35 @@ def vote(s: State, t: Token, n: Node) -> None:
 
     Code: `acquire.lua`, `renew.lua`, `held_lease::trusts`.
     """
-    is_trusted = Or(s.pending[t], And(relies_on_kept(s, t, n), s.kept[t, n]),
-                    rule("N9_wait", s.start[t] >= s.renewals_from[t, n]))
-    s.need(s.asked[t, n], is_trusted)
+    has_kept = And(is_unbroken(s, t, n), s.start[t] >= s.kept_from[t, n])
+    s.need(s.asked[t, n], Or(s.pending[t], is_clear(s, t, n), has_kept))
     set_key(s, t, n, s.ttl[t], creates=And(s.pending[t], Not(s.adopted[t])))
     s.yes[t, n] = True
-    s.kept[t, n] = True
+    confirm(s, t, n, s.round_until[t], needs_no_wait=True)
+
+
+@step
+def refill(s: State, t: Token, n: Node) -> None:
+    """A refill or an uncounted renewal runs, and confirms the key.
+
+    Code: `held_lease::on_late_reply`, `key_tracker::on_yes`.
+    """
+    ttl, until = unknown(NUMBER), unknown(NUMBER)
+    s.need(s.held[t], ttl > 0, ttl <= s.longest_ttl[t],
+           until <= formulas.validity_end(s.clock[t], ttl))
+    set_key(s, t, n, ttl, creates=True)
+    confirm(s, t, n, until, needs_no_wait=is_clear(s, t, n))
 
 
 @step
 def run_uncounted(s: State, t: Token, n: Node) -> None:
     """Any other acquire, refill, renewal or last extension runs, however late and often.
 
-    It may create the key at any time, unless the client relies on a kept key there. Only then does
-    the proof need to know which commands can still arrive.
-
-    Code: `acquire.lua`, `renew.lua`, `held_lease::ttl_to_last`, `lock_fsm::release_after`.
+    Code: `acquire.lua`, `renew.lua`, `lock_fsm::release_after`.
     """
     ttl = unknown(NUMBER)
-    s.need(ttl > 0, is_possible_ttl(s, t, ttl))
-    set_key(s, t, n, ttl, creates=If(relies_on_kept(s, t, n), s.may_create[t, n], s.used[t]))
+    s.need(ttl > 0)
+    set_key(s, t, n, ttl, creates=s.used[t])
 
 
 @step
@@ -342,6 +377,7 @@ def attempt(s: State, t: Token) -> None:
            every(lambda b: Implies(earlier[b, t], s.released[b])))
     s.used[t] = True
     s.pending[t] = True
+    s.confirmed[t, ...] = s.clock[t]
     open_round(s, t)
 
 
@@ -373,6 +409,7 @@ def adopt(s: State, t: Token, b: Token) -> None:
     s.longest_ttl[t] = 0
     s.valid_until[t] += s.clock[b] - s.clock[t]
     s.clock[t] = s.clock[b]
+    s.confirmed[t, ...] = s.clock[b]
     for table in s.connected, s.guard_until, s.renewals_from:
         table.assign_all(lambda a, n, table=table: If(a == t, table[b, n], table[a, n]))
     open_round(s, t)
@@ -380,32 +417,17 @@ def adopt(s: State, t: Token, b: Token) -> None:
 
 @step
 def ask(s: State, t: Token, n: Node) -> None:
-    """The client writes the round's request to a node. Code: `quorum_round::wants`."""
+    """The client writes the round's request to a node.
+
+    Code: `quorum_round::wants`, `stamp_guard::admits`.
+    """
     is_unguarded = s.clock[t] >= s.guard_until[t, n]
     may_adopt = Or(rule("T3_guard", is_unguarded),
                    rule("assume_adopters_run_info", False, without=unverified[t, n]))
     may_vote = If(s.adopted[t], may_adopt, rule("D3_guard", is_unguarded))
-    s.need(s.connected[t, n], Or(s.held[t], And(s.pending[t], may_vote)))
+    s.need(s.connected[t, n],
+           Or(s.held[t], And(s.pending[t], may_vote, rule("D10_guard", has_old_stamp(s, n)))))
     s.asked[t, n] = True
-    s.may_create[t, n] = Or(s.may_create[t, n], s.pending[t])
-
-
-@step
-def refill(s: State, t: Token, n: Node) -> None:
-    """The client writes a refill that can create the key. Code: `lock_fsm::on_written`."""
-    s.need(s.held[t], s.connected[t, n])
-    s.may_create[t, n] = True
-    s.kept[t, n] = rule("N9_refill_is_not_kept", False, without=s.kept[t, n])
-
-
-@step
-def mark_kept(s: State, t: Token, n: Node) -> None:
-    """A late yes marks a key as kept. Code: `lock_fsm::filter_reply`.
-
-    The key may be gone by now. The mark only matters for a later yes, which needs the key.
-    """
-    s.need(s.connected[t, n], s.clock[t] >= lesser(s.renewals_from[t, n], s.guard_until[t, n]))
-    s.kept[t, n] = True
 
 
 def may_be_granted(s: State, t: Token, reading: Term) -> Term:
@@ -469,11 +491,6 @@ def release(s: State, t: Token) -> None:
 
 
 # ---- Operators, who follow the procedures of docs/procedures.md ----
-
-
-def has_waited(s: State, since: Term, ms: Term) -> Term:
-    """The wait may be measured on the fastest clock."""
-    return RATE * (s.now - since) >= ms
 
 
 @step

@@ -7,10 +7,10 @@ from exclusion import (
     has_key,
     is_active,
     is_promised,
+    is_unbroken,
     list_version,
     may_be_granted,
     member,
-    relies_on_kept,
 )
 from fences import State as FenceState
 from fences import is_acquiring, sole
@@ -34,6 +34,9 @@ def of_exclusion(s: State) -> dict[str, Term]:
     def is_recovered(n: Node) -> Term:
         return s.now >= loss_end(n)
 
+    def is_restarted(n: Node) -> Term:
+        return Not(Or(is_recovered(n), s.kept_running[n]))
+
     def key_lasts(t: Token, n: Node, at: Term) -> Term:
         return not_before(s.server_clock[n], s.expiry[t, n], latest(s.clock[t], at))
 
@@ -46,8 +49,8 @@ def of_exclusion(s: State) -> dict[str, Term]:
     def ends_within_ttl(t: Token, since: Term) -> Term:
         return RATE * (latest(s.clock[t], s.valid_until[t]) - since) <= s.valid_ttl[t]
 
-    def is_over(t: Token) -> Term:
-        return Or(s.adopted[t], And(s.used[t], Not(is_active(s, t))))
+    def is_confirmed(t: Token, n: Node) -> Term:
+        return And(is_active(s, t), is_unbroken(s, t, n))
 
     def backs_round(t: Token, n: Node) -> Term:
         return And(is_active(s, t), s.clock[t] < s.round_until[t], s.yes[t, n])
@@ -66,10 +69,9 @@ def of_exclusion(s: State) -> dict[str, Term]:
             Implies(s.released[t], Not(Or(s.pending[t], s.held[t], is_promised(s, t)))))),
         "attempts": every(lambda a, b: Implies(And(earlier[a, b], s.used[b]), s.released[a])),
         "commands": every(lambda t, n: And(
-            Implies(Or(s.may_create[t, n], s.asked[t, n]), s.used[t]),
+            Implies(Or(has_key(s, t, n), s.asked[t, n]), s.used[t]),
             Implies(s.asked[t, n], s.connected[t, n]),
-            Implies(And(s.asked[t, n], s.pending[t]), is_recovered(n)),
-            Or(s.used[t], s.saved_expiry[t, n] == 0))),
+            Implies(And(s.asked[t, n], s.pending[t]), is_recovered(n)))),
         "rounds": every(lambda t: Implies(s.used[t], And(
             s.start[t] <= s.clock[t], s.ttl[t] <= s.longest_ttl[t],
             s.round_until[t] - s.clock[t] <= s.ttl[t],
@@ -87,11 +89,12 @@ def of_exclusion(s: State) -> dict[str, Term]:
                 Or(s.in_rollout, ends_within_ttl(t, s.rollout_end)))))),
         "one_key": every(lambda a, b, n: Not(And(
             conflict(a, b), has_key(s, a, n), has_key(s, b, n)))),
-        # Every client guards a node until its loss has ended, and distrusts its renewals for 5 s.
+        # Every client guards a restarted node until its loss has ended, and its renewals for 5 s.
         "uptime": every(lambda n: And(
-            s.server_clock[n] >= 0, s.lost_at[n] <= s.now, Implies(s.durable[n], is_recovered(n)),
-            not_before(s.server_clock[n], s.started[n], s.lost_at[n]))),
-        "guards": every(lambda t, n: Implies(And(s.connected[t, n], Not(is_recovered(n))), And(
+            s.server_clock[n] >= 0, s.lost_at[n] <= s.now,
+            Or(s.kept_running[n], And(Implies(s.durable[n], is_recovered(n)),
+                                      not_before(s.server_clock[n], s.started[n], s.lost_at[n]))))),
+        "guards": every(lambda t, n: Implies(And(s.connected[t, n], is_restarted(n)), And(
             not_before(s.clock[t], s.guard_until[t, n], loss_end(n)),
             not_before(s.clock[t], s.renewals_from[t, n], s.lost_at[n] + ATTEMPT_LIMIT + 1)))),
         # A vote's key outlives the validity, or the node's guard does.
@@ -100,7 +103,7 @@ def of_exclusion(s: State) -> dict[str, Term]:
             backs_lease(t, n, q), covers(t, n, s.valid_until[t], s.valid_ttl[t]))),
         "votes": every(lambda t, n: Implies(
             backs_round(t, n), covers(t, n, s.round_until[t], s.ttl[t]))),
-        # An attempt's vote comes from a recovered node, or the attempt began before the restart.
+        # An attempt's vote comes from a recovered node, or the attempt began before the loss.
         "forgotten_votes": every(lambda t, n: Implies(backs_attempt(t, n), Or(
             And(is_recovered(n), key_lasts(t, n, s.round_until[t])),
             latest(s.clock[t], s.start[t]) <= s.lost_at[n]))),
@@ -108,19 +111,14 @@ def of_exclusion(s: State) -> dict[str, Term]:
         "alone": every(lambda a, b, n, q: Implies(
             And(backs_attempt(b, n), conflict(a, b)),
             Not(Or(backs_lease(a, n, q), backs_round(a, n))))),
-        # While a rival has the node's vote, neither a file nor a command can bring a kept key back.
-        "files": every(lambda t, n: And(
-            s.expiry[t, n] <= s.saved_expiry[t, n], s.saved_expiry[t, n] >= 0,
-            Or(is_over(t), Not(relies_on_kept(s, t, n)), And(
-                s.saved_expiry[t, n] <= s.server_clock[n] + s.longest_ttl[t] + 1,
-                Or(s.saved_expiry[t, n] <= greater(s.server_clock[n], s.expiry[t, n]),
-                   guard_lasts(n, latest(s.server_clock[n], s.saved_expiry[t, n]),
-                               s.longest_ttl[t])))))),
+        # A confirmation keeps new attempts away, and its wait outlasts those that began before.
+        "confirmations": every(lambda t, n: Implies(is_confirmed(t, n), And(
+            RATE * (s.confirmed[t, n] - s.clock[t]) <= s.longest_ttl[t] - 1,
+            covers(t, n, s.confirmed[t, n], s.longest_ttl[t])))),
         "kept": every(lambda a, b, n: Implies(
-            And(backs_attempt(b, n), conflict(a, b), relies_on_kept(s, a, n), s.kept[a, n],
-                Not(is_over(a))),
-            And(s.saved_expiry[a, n] <= s.server_clock[n],
-                Or(key_lasts(b, n, s.round_until[b]), Not(s.may_create[a, n]))))),
+            And(backs_attempt(b, n), conflict(a, b), is_confirmed(a, n)),
+            not_before(s.clock[a], s.kept_from[a, n],
+                       latest(s.clock[b], s.start[b]) + ATTEMPT_LIMIT + 1))),
     }
 
 

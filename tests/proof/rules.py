@@ -13,9 +13,10 @@ RULES = """
     G1_quorums_meet G2_drift G3_clock_follows_the_votes G5_only_this_round G8_attempt_limit
     T1_new_token T2_refuses_older_attempt T3_guard
     R4_compares_token R4_lease_ends_first R5_keeps_keys
-    N1_in_time N1_never_shortens N9_wait N9_drift N9_refill_is_not_kept
-    D3_guard D3_drift D3_one_second D4_time_follows_the_vote D6_longest_ttl D9_wait
-    D11_guards_first D11_wait
+    N1_in_time N1_never_shortens N9_wait N9_drift N9_reads_stamp N9_new_key_waits
+    N9_confirmation_lasts
+    D3_guard D3_one_second D4_time_follows_the_vote D6_longest_ttl D9_wait
+    D10_guard D10_stamp_follows_the_vote D11_guards_first D11_wait
     F1_increments F1_loosens F1_most_precise F1_lower_bound F1_corrects_hint
     F2_quorum_accepts F3_never_lowers F4_retention S3_quorum_accepts
 """.split()
@@ -31,20 +32,16 @@ HYPOTHESES = {
     "assume_close_rates": Source(("No clock of a server or client runs more than",)),
     "assume_no_clock_step": Source(("The servers' clocks never step",)),
     "assume_ttl_starts_in_the_script": Source(test="check_that_a_ttl_starts_after_the_request"),
-    "assume_true_uptime": Source(test="check_that_a_restart_shows"),
-    "assume_no_command_crosses_a_restart": Source(
-        ("Each connection leads to one Redis",), test="check_that_a_crash_closes_connections"),
+    "assume_true_uptime": Source(("Each connection leads to one Redis",),
+                                 test="check_that_a_restart_shows"),
     "assume_durable_keeps_data": Source(("If a node has `durable=1`",), test="broken_assumptions"),
     "assume_durable_after_the_guard": Source(
         reason="The manual's procedures, event 5 of the promise, wait that long. Only with a "
                "drift_factor near 0 is their guard time shorter, by at most 2 ms."),
     "assume_new_server_starts_later": Source(
         reason="Event 4 of the promise includes no other replacement."),
-    "assume_no_expired_key_returns": Source(
-        reason="The manual sets a clock back only while its server is stopped. Without a complete "
-               "INFO, that server loses its files, or stays stopped for the size of the step."),
     "assume_only_releases_delete": Source(
-        ("No server evicts keys", "No other program changes", "Nobody releases a live holder's")),
+        ("No other program changes", "Nobody releases a live holder's")),
     "assume_adopted_before_release": Source(("A token is adopted once",)),
     "assume_adopters_run_info": Source(("Clients that use `adopt()`",)),
     "assume_clocks_agree": Source(("The servers' clocks agree",)),

@@ -23,7 +23,7 @@ ROUNDS = {
 ON_EACH_NODE = {
     "poll": ("connect", "ask", "vote"),
     "poll_again": ("ask", "vote"),
-    "restore": ("connect", "refill", "run_uncounted"),
+    "restore": ("connect", "refill"),
     "draw": ("connect", "ask", "vote", "sample", "hear"),
     "agree": ("run_raise", "hear"),
 }
@@ -34,11 +34,12 @@ IMMEDIATE = ("vote", "win", "sample", "hear", "choose_hint", "check_hint", *COND
 
 RIVAL = "acquire a 12, acquire b 23"
 RESTART = "acquire a 12, restart 2, acquire b 23"
-FORGOTTEN_VOTE = ("acquire a 23, attempt b, poll b 1, restart 1, restore a 1, extend a 23, "
-                  "extend a 12, poll b 3, win b 13")
+FORGOTTEN = ("acquire a 23, {}attempt b, poll b 1, {}, extend a 23, extend a 12, poll b 3, "
+             "win b 13")
+FORGOTTEN_VOTE = FORGOTTEN.format("", "restart 1, restore a 1")
+FLUSHED_VOTE = FORGOTTEN.format("", "forget 1, restore a 1")
 REFILLED = "acquire a 12, acquire b 23, restart 2, restore a 2, run_uncounted a 1, "
 LATE_ADOPTION = REFILLED + "detach a, adopt a c, poll a 12, win a 12"
-KEPT = "acquire a 12, restore a 3, {}, attempt b, poll b 1, {}, extend a 12, poll b 3, win b 13"
 DELETED = "delete a a 2, acquire b 23"
 ROLLOUTS = "end_rollout, begin_rollout, end_rollout, begin_rollout"
 NEXT_FENCE = "acquire_fenced a 12, acquire_fenced b 23"
@@ -53,7 +54,7 @@ HAND_OVER = ("attempt b, acquire a 12, give_up a, release a, connect b 1, ask b 
 # These are possible with all rules, and together take every step.
 TOURS = {
     "exclusion": [
-        "acquire a 12, restore a 3, mark_kept a 3, restart 1, connect a 1, extend a 13, detach a, "
+        "acquire a 12, restore a 3, forget 3, restart 1, connect a 1, extend a 13, detach a, "
         "adopt a c, poll a 23, win a 23, lose a, release a, delete a a 2, attempt b, poll b 2, "
         "give_up b, release b, restart 3, acquire c 23",
         "acquire a 12, declare_durable 2, end_durable 2, replace 2, change_ttls, change_guards, "
@@ -61,12 +62,14 @@ TOURS = {
         # An adoption can succeed although a rival has had the lock since the lease ran out.
         "acquire a 12, detach a, run_uncounted a 1, acquire b 23, run_uncounted a 3, adopt a c, "
         "poll a 13, win a 13",
+        # A kept key counts on a node that never stops evicting.
+        "acquire a 12, forget 1, forget 2, extend a 12, forget 1, forget 2, extend a 12",
         SHARING,
         HAND_OVER,
     ],
     "fences": [
         "acquire_fenced a 12, join_set a, agree a 12, win_set a 12, run_uncounted a 1, "
-        "expire_counter 1, restart 2, replace 3, acquire_fenced b 23",
+        "expire_counter 1, forget 1, restart 2, replace 3, acquire_fenced b 23",
     ],
 }
 
@@ -92,25 +95,28 @@ COUNTEREXAMPLES = {
         "N1_never_shortens": "acquire a 12, renew a, poll a 2, acquire b 23",
         "N9_wait": FORGOTTEN_VOTE,
         "N9_drift": FORGOTTEN_VOTE,
-        "N9_refill_is_not_kept": KEPT.format("extend a 23", "restart 1, restore a 1"),
+        "N9_reads_stamp": FLUSHED_VOTE,
+        "N9_new_key_waits": FLUSHED_VOTE,
+        # The key expires, and a late refill brings it back after the flush.
+        "N9_confirmation_lasts": FORGOTTEN.format("restore a 1, extend a 23, ",
+                                                  "forget 1, run_uncounted a 1"),
         "D3_guard": RESTART,
-        "D3_drift": KEPT.format("restart 1, connect b 1, extend a 23", "restart 1, connect a 1"),
         "D3_one_second": RESTART,
         "D6_longest_ttl": RESTART,
         "D9_wait": f"acquire a 12, {ROLLOUTS}, acquire b 3",
+        "D10_guard": "acquire a 12, forget 2, acquire b 23",
+        "D10_stamp_follows_the_vote": "acquire a 12, attempt b, connect b 2, ask b 2, forget 2, "
+                                      "vote b 2, poll b 3, win b 23",
         "D11_guards_first": f"change_ttls, {RESTART}",
         "D11_wait": "acquire a 12, detach a, change_ttls, change_guards, restart 2, acquire b 23",
         "assume_close_rates": RIVAL,
         "assume_no_clock_step": RIVAL,
         "assume_ttl_starts_in_the_script": RIVAL,
         "assume_true_uptime": RESTART,
-        "assume_no_command_crosses_a_restart": KEPT.format(
-            "extend a 23", "restart 1, connect a 1, run_uncounted a 1"),
         "assume_durable_keeps_data": f"declare_durable 2, {RESTART}",
         "assume_durable_after_the_guard": "acquire a 12, restart 2, declare_durable 2, "
                                           "acquire b 23",
         "assume_new_server_starts_later": "acquire a 12, replace 2, acquire b 23",
-        "assume_no_expired_key_returns": KEPT.format("extend a 23", "restart 1, connect a 1"),
         "assume_only_releases_delete": f"acquire a 12, {DELETED}",
         "assume_adopted_before_release": "acquire a 12, detach a, give_up a, release a, adopt a c, "
                                          f"poll a 12, win a 12, {DELETED}",
@@ -118,6 +124,7 @@ COUNTEREXAMPLES = {
     },
     "fences": {
         "D3_guard": LOST_COUNTER,
+        "D10_guard": "acquire_fenced a 12, forget 2, acquire_fenced b 23",
         "D4_time_follows_the_vote": LOST_COUNTER,
         "F1_increments": NEXT_FENCE,
         "F1_loosens": f"sample a 3, {LOST_COUNTER}",
