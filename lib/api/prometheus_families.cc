@@ -71,6 +71,11 @@ class metric_table {
     for (const node_metrics& n : nodes) {
       add(is_up(n) && n.status.no_vote == no_vote_reason::none ? 1 : 0, {{"node", n.status.node}});
     }
+    gauge("node_guard", "1 while the node is guarded, by reason.");
+    for (const node_metrics& n : nodes) {
+      if (n.status.no_vote == no_vote_reason::none) continue;
+      add(1, {{"node", n.status.node}, {"reason", std::string(to_string(n.status.no_vote))}});
+    }
     counter("node_connects", "Connections that were set up.");
     for (const node_metrics& n : nodes) add(n.status.connects, {{"node", n.status.node}});
     counter("node_timeouts", "Commands that were not answered in time.");

@@ -99,6 +99,10 @@ void handshake::begin(std::string& out, const credentials& who, const endpoint& 
   was_replica_ = s.was_replica;
   checks_record_ = s.records_promotion;
   record_.clear();
+  may_load_ = true;
+  reads_stamp_ = s.reads_stamp;
+  stamp_commands_.clear();
+  stamp_replies_ = 0;
 
   append_auth(out, who);
   due_.push_back(&handshake::on_auth);
@@ -119,6 +123,10 @@ void handshake::begin(std::string& out, const credentials& who, const endpoint& 
       ask(out, {"EVALSHA", digest_of(script_cache::text_at(i)), "0"}, &handshake::on_script);
     }
     ask(out, {"SCRIPT", "LOAD", "return 1"}, &handshake::on_trial_load);
+  }
+  if (reads_stamp_) {
+    due_.insert(due_.end(), stamp_.first_round(out, to.database, s.writes_stamp, now),
+                &handshake::on_stamp);
   }
   if (checks_record_) ask(out, {"GET", promotion_record_key()}, &handshake::on_record_read);
   // Without a write, only PING shows that the server cannot write to its disk.
@@ -141,7 +149,9 @@ void handshake::begin(std::string& out, const credentials& who, const endpoint& 
 }
 
 void handshake::follow_up(std::string& out) {
-  is_following_up_ = true;
+  out += std::exchange(stamp_commands_, {});
+  due_.insert(due_.end(), stamp_replies_, &handshake::on_stamp);
+  if (std::exchange(is_following_up_, true)) return;
   if (writes_record_) {
     append_record_promotion(out, server_.who);
     due_.push_back(&handshake::on_record);
@@ -177,7 +187,19 @@ handshake::step handshake::on_reply(const redisReply& reply, core::time_point no
   if (error_) return step::failed;
   if (is_known_) return step::known;
   if (read_ < due_.size()) return step::more;
-  return !is_following_up_ && plan_follow_up() ? step::follow_up : step::done;
+  const bool has_more = !is_following_up_ && plan_follow_up();
+  return plan_stamp_round(now) || has_more ? step::follow_up : step::done;
+}
+
+bool handshake::plan_stamp_round(core::time_point now) {
+  if (reads_stamp_)
+    stamp_replies_ = stamp_.next_round(stamp_commands_, server_.who, may_load_, now);
+  reads_stamp_ = stamp_replies_ > 0;
+  return reads_stamp_;
+}
+
+void handshake::on_stamp(const redisReply& reply, core::time_point now) {
+  stamp_.on_reply(reply, now);
 }
 
 // Returns true if there is anything to send.
@@ -268,7 +290,8 @@ void handshake::on_script(const redisReply& reply, core::time_point /*now*/) {
 
 // A user that may not load scripts would send their texts in vain, on every connection.
 void handshake::on_trial_load(const redisReply& reply, core::time_point /*now*/) {
-  if (reply.type == REDIS_REPLY_ERROR) to_load_.clear();
+  may_load_ = reply.type != REDIS_REPLY_ERROR;
+  if (!may_load_) to_load_.clear();
 }
 
 // After an error, the script's first call carries the text.

@@ -2,7 +2,7 @@
 // No socket.
 //
 // The first write is small, since a server drops a client that sends much before it has
-// authenticated. A second one follows only if the server needs scripts or a promotion record.
+// authenticated. More follow only if the server needs scripts, a promotion record or a stamp.
 
 #ifndef REDLOCK_LIB_PROTOCOL_HANDSHAKE_H
 #define REDLOCK_LIB_PROTOCOL_HANDSHAKE_H
@@ -17,6 +17,7 @@
 #include "core/safety/guard.h"
 #include "protocol/identity.h"
 #include "protocol/script_cache.h"
+#include "protocol/stamp_setup.h"
 #include "redlock/options.h"
 
 struct redisReply;
@@ -31,6 +32,8 @@ struct handshake_options {
   bool only_observes = false;        // True if the client takes no locks, and may have few rights.
   bool requires_noeviction = false;  // True if a server that can evict keys is refused (D10).
   bool records_promotion = false;    // True if the client may write the promotion record (D7).
+  bool reads_stamp = false;          // True for a standalone node with the restart guard (D10).
+  bool writes_stamp = false;
   bool was_replica = false;  // True if the server was a replica when this client last reached it.
   bool uses_queues = false;
   std::string_view tag = {};  // In a cluster: the hash tag of a slot that the server owns.
@@ -60,6 +63,7 @@ struct server_info {
   core::clock_sample clock;
   core::nanoseconds round_trip{0};
   bool allows_queues = true;
+  stamp_access stamp;
   std::string marker_denial;  // The server's error if the user may not read markers; else empty.
   bool durable = false;  // True if declared durable, unless the server's settings contradict that.
   std::string not_durable;  // The contradicting setting, such as "appendfsync is everysec".
@@ -76,6 +80,9 @@ class handshake {
  public:
   explicit handshake(server_info& server) noexcept : server_(server) {}
 
+  // For any other stamp_setup of the same link.
+  [[nodiscard]] std::optional<std::uint64_t>& last_process() noexcept { return last_process_; }
+
   // Starts a new handshake, and appends its first commands.
   void begin(std::string& out, const credentials& who, const endpoint& to,
              const handshake_options& s, core::time_point now);
@@ -85,7 +92,8 @@ class handshake {
   enum class step : std::uint8_t { more, known, follow_up, failed, done };
   [[nodiscard]] step on_reply(const redisReply& reply, core::time_point now);
 
-  // Appends the commands that write the promotion record (D7) and load scripts, as needed.
+  // Appends the commands that write the promotion record (D7), set the stamp up (D10) and load
+  // scripts, as needed.
   void follow_up(std::string& out);
 
   [[nodiscard]] const connect_error& error() const noexcept { return *error_; }
@@ -95,8 +103,10 @@ class handshake {
     return read_ < due_.size() && due_[read_] == &handshake::on_script && next_script_ == 0;
   }
   [[nodiscard]] bool is_following_up() const noexcept { return is_following_up_; }
-  // True if the follow-up loads scripts.
-  [[nodiscard]] bool loads_scripts() const noexcept { return !to_load_.empty(); }
+  // True if the follow-up loads scripts, which includes the stamp's trace.
+  [[nodiscard]] bool loads_scripts() const noexcept {
+    return !to_load_.empty() || stamp_replies_ > 0;
+  }
 
  private:
   using reading = void (handshake::*)(const redisReply&, core::time_point);
@@ -121,7 +131,9 @@ class handshake {
   void on_persistence(const redisReply& reply, core::time_point now);
   void on_record(const redisReply& reply, core::time_point now);
   void on_record_read(const redisReply& reply, core::time_point now);
+  void on_stamp(const redisReply& reply, core::time_point now);
   [[nodiscard]] bool plan_follow_up();
+  [[nodiscard]] bool plan_stamp_round(core::time_point now);
   [[nodiscard]] bool apply_record();
   void check_durable_in(std::string_view info);
   void check_durable(std::string_view name, std::string_view value);
@@ -145,6 +157,12 @@ class handshake {
   bool was_replica_ = false;
   bool checks_record_ = false;  // True if the restart guard is on.
   bool writes_record_ = false;
+  bool may_load_ = true;  // False once SCRIPT LOAD has failed.
+  bool reads_stamp_ = false;
+  std::optional<std::uint64_t> last_process_;
+  stamp_setup stamp_{server_.stamp, last_process_};
+  std::string stamp_commands_;  // Its next round, and the number of replies to that.
+  std::size_t stamp_replies_ = 0;
   std::string marker_key_;  // The marker that on_marker() is about.
   std::string record_;      // The promotion record as it was read; empty if there is none.
 };

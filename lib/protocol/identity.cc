@@ -96,7 +96,7 @@ void identity::read(std::string_view info) {
     if (name == "used_memory") used = bytes_in(value);
     if (name == "mem_not_counted_for_evict") not_counted = bytes_in(value);
     if (name == "min_slaves_good_slaves") lacks_replicas = value == "0";
-    if (name == "evicted_keys") has_evicted = value != "0";
+    if (name == "evicted_keys") evicted_keys = util::number_in<std::uint64_t>(value);
     if (name == "redis_mode" || name == "server_mode") mode = value;
     if (name == "uptime_in_seconds") {
       if (const auto n = util::number_in<std::int64_t>(value)) {
@@ -130,8 +130,13 @@ void identity::update_eviction(std::string_view info) {
   later.read(info);
   eviction = later.eviction;
   has_unlimited_memory = later.has_unlimited_memory;
-  has_evicted = later.has_evicted;
+  evicted_keys = later.evicted_keys;
   is_over_limit = later.is_over_limit;
+}
+
+core::evictions identity::evictions() const noexcept {
+  const bool are_possible = can_evict(*this);
+  return {evicted_keys, are_possible, !are_possible || eviction.starts_with("volatile")};
 }
 
 std::uint64_t identity::process() const noexcept {
@@ -178,12 +183,21 @@ bool can_evict(const identity& who) noexcept {
   return !who.eviction.empty() && who.eviction != "noeviction" && !who.has_unlimited_memory;
 }
 
+std::optional<std::uint64_t> read_evicted_keys(std::string_view info) noexcept {
+  const std::size_t at = info.find("\nevicted_keys:");
+  if (at == info.npos) return {};
+  info.remove_prefix(at + 1);
+  return util::number_in<std::uint64_t>(take_info_field(info).second);
+}
+
 // The text has no count of keys, because each new text causes an event.
-std::optional<node_warning> eviction_warning(const identity& who) {
+std::optional<node_warning> eviction_warning(const identity& who, bool is_guarded) {
   if (!can_evict(who)) return {};
-  const std::string what = who.has_evicted ? "it has evicted keys" : "it can evict keys";
-  return node_warning{"eviction", what + ", so a lock can get two holders: maxmemory-policy is " +
-                                      who.eviction +
+  const std::string what = who.has_evicted() ? "it has evicted keys" : "it can evict keys";
+  const char* const effect = is_guarded
+                                 ? ", and grants no new locks for a while after each eviction"
+                                 : ", so a lock can get two holders";
+  return node_warning{"eviction", what + effect + ": maxmemory-policy is " + who.eviction +
                                       "; give the locks a server of their own, since noeviction "
                                       "would make a full cache or queue fail (docs/your-redis.md)"};
 }

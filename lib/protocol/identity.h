@@ -10,6 +10,7 @@
 #include <string_view>
 #include <utility>
 
+#include "core/safety/stamp_guard.h"
 #include "protocol/errors.h"
 #include "redlock/failure.h"
 #include "redlock/options.h"
@@ -58,8 +59,8 @@ struct identity {
   // While it is loading, INFO shows no append-only file, even if it has one.
   bool is_loading = false;
   std::optional<std::chrono::seconds> uptime;
+  std::optional<std::uint64_t> evicted_keys;
   bool has_unlimited_memory = false;  // it shows maxmemory 0
-  bool has_evicted = false;           // it shows evicted_keys above 0
   bool is_over_limit = false;         // the memory that counts is above maxmemory
   bool lacks_replicas = false;        // it has min-replicas-to-write, but no replica that counts
 
@@ -72,6 +73,8 @@ struct identity {
   // Takes only the fields about memory and eviction from a later `INFO memory` or `INFO stats`.
   void update_eviction(std::string_view info);
 
+  [[nodiscard]] bool has_evicted() const noexcept { return evicted_keys.value_or(0) > 0; }
+  [[nodiscard]] core::evictions evictions() const noexcept;
   [[nodiscard]] bool is_verified() const noexcept { return !run_id.empty() && !role.empty(); }
   // True if the server has shown both IDs that a promotion record needs (D7).
   [[nodiscard]] bool has_ids() const noexcept { return is_verified() && !replid.empty(); }
@@ -95,7 +98,11 @@ struct identity {
 // True if the server is known to evict keys. False if it hides its policy.
 [[nodiscard]] bool can_evict(const identity& who) noexcept;
 
-[[nodiscard]] std::optional<node_warning> eviction_warning(const identity& who);
+// Returns `evicted_keys` from the text of INFO stats, without parsing its other fields.
+[[nodiscard]] std::optional<std::uint64_t> read_evicted_keys(std::string_view info) noexcept;
+
+// `is_guarded` is true if the client checks the server's stamp (D10).
+[[nodiscard]] std::optional<node_warning> eviction_warning(const identity& who, bool is_guarded);
 
 // Why the server does not meet options::require_noeviction; empty if it does.
 [[nodiscard]] std::optional<connect_error> eviction_error(const identity& who);

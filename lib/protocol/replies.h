@@ -31,6 +31,7 @@ struct node_reply {
   bool is_reserved = false;
   bool was_queued = false;      // For a join: the waiter's entry was already in the queue.
   bool would_deadlock = false;  // After a refusal: the holder is waiting for this owner to release.
+  bool may_have_forgotten = false;    // After a yes: see core::reply.
   core::permit_set free_permits = 0;  // After a refusal or a join: the free permits of a semaphore.
   // After a refusal: the owners of some holders, as strings.
   std::span<redisReply* const> owners = {};
@@ -51,6 +52,7 @@ struct node_reply {
             .is_reserved = is_reserved,
             .was_queued = was_queued,
             .would_deadlock = would_deadlock,
+            .may_have_forgotten = may_have_forgotten,
             .free_permits = free_permits,
             .guard = guard};
   }

@@ -74,6 +74,7 @@ extern const char release_entry_batch[];
 extern const char record_identity[];
 extern const char write_marker[];
 extern const char carry_marker[];
+extern const char write_stamp[];
 extern const char probe_shards[];
 }  // namespace script_text
 

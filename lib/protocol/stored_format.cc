@@ -64,6 +64,10 @@ std::string identity_text(const identity& who, std::uint64_t epoch) {
   return who.run_id + ' ' + who.replid + ' ' + std::to_string(epoch);
 }
 
+no_vote_reason usual_cause(std::uint64_t evicted) noexcept {
+  return evicted > 0 ? no_vote_reason::evicted : no_vote_reason::flushed;
+}
+
 }  // namespace
 
 // ---- Key names ----
@@ -87,6 +91,9 @@ std::string probe_key(const core::operation_id& random) {
   return internal_key({}, "probe:") + hexadecimal(random);
 }
 std::string marker_key(std::string_view tag) { return internal_key(tag, "owner"); }
+std::string stamp_key(std::string_view tag, int database) {
+  return internal_key(tag, "db") + std::to_string(database);
+}
 std::string shortest_guard_key(std::string_view tag) { return internal_key(tag, "shortest-guard"); }
 std::string longest_ttl_key(std::string_view tag) { return internal_key(tag, "longest-ttl"); }
 
@@ -207,6 +214,38 @@ void append_carry_marker(std::string& out, const std::string& key, const identit
   append_command(out, {"EVAL", script_text::carry_marker, "2", key, proposal_key(key),
                        identity_text(who, epoch), std::to_string(old.of.epoch),
                        std::to_string(old.written.count()), std::to_string(deadline.count())});
+}
+
+// ---- Stamps ----
+
+std::optional<core::stamp> read_stamp(std::string_view value) noexcept {
+  const auto since = util::number_in<std::int64_t>(util::take_word(value, ' '));
+  const auto evicted = util::number_in<std::uint64_t>(util::take_word(value, ' '));
+  if (!since || *since < 0 || !evicted) return {};
+  return core::stamp{core::milliseconds{*since}, *evicted,
+                     value == "evicted"   ? no_vote_reason::evicted
+                     : value == "flushed" ? no_vote_reason::flushed
+                                          : usual_cause(*evicted)};
+}
+
+bool is_candidate_stamp(std::string_view value) noexcept {
+  util::take_word(value, ' ');
+  util::take_word(value, ' ');
+  return util::number_in<std::uint32_t>(value).has_value();
+}
+
+void append_write_stamp(std::string& out, const std::string& key, std::string_view old,
+                        const core::stamp& next, stamp_time since) {
+  constexpr std::array words{"now", "candidate", "backdated"};
+  std::string fields = std::to_string(next.evicted);
+  if (since == stamp_time::now && next.cause != usual_cause(next.evicted))
+    fields += next.cause == no_vote_reason::evicted ? " evicted" : " flushed";
+  append_command(out, {"EVAL", script_text::write_stamp, "1", key, old, fields,
+                       words.at(static_cast<std::size_t>(since))});
+}
+
+std::string trace_script(int database) {
+  return "return 'redlock db" + std::to_string(database) + "'";
 }
 
 }  // namespace redlock::protocol

@@ -1,7 +1,7 @@
 // The names and values that the library stores in Redis: key names, tokens, hash entries, queue
-// entries and markers. Stored data must stay readable, and clients of 0.11.0 share it, so it may
-// only be extended. docs/internals/storage.md describes them, and the Lua scripts implement the
-// same format.
+// entries, markers and stamps. Stored data must stay readable, and clients of 0.11.0 share it, so
+// it may only be extended. docs/internals/storage.md describes them, and the Lua scripts implement
+// the same format.
 
 #ifndef REDLOCK_LIB_PROTOCOL_STORED_FORMAT_H
 #define REDLOCK_LIB_PROTOCOL_STORED_FORMAT_H
@@ -43,6 +43,7 @@ inline constexpr std::string_view internal_prefix = "redlock-queue:redlock-queue
 
 // `tag` is the hash tag of a slot that the server owns, and empty outside a cluster.
 [[nodiscard]] std::string marker_key(std::string_view tag);
+[[nodiscard]] std::string stamp_key(std::string_view tag, int database);
 [[nodiscard]] std::string shortest_guard_key(std::string_view tag);
 [[nodiscard]] std::string longest_ttl_key(std::string_view tag);
 
@@ -131,6 +132,24 @@ void append_write_marker(std::string& out, const std::string& key, const identit
 // past `deadline` (V11).
 void append_carry_marker(std::string& out, const std::string& key, const identity& who,
                          std::uint64_t epoch, const core::marker& old, core::milliseconds deadline);
+
+// ---- Stamps: `since evicted` (D10) ----
+//
+// The cause of the loss is an eviction if `evicted` is above 0, and else a flush. A third field,
+// "evicted" or "flushed", says otherwise. A number there marks a candidate for backdating.
+
+// Returns nullopt for any other text.
+[[nodiscard]] std::optional<core::stamp> read_stamp(std::string_view value) noexcept;
+[[nodiscard]] bool is_candidate_stamp(std::string_view value) noexcept;
+
+// The server's time, the same for a candidate, or 0.
+enum class stamp_time : std::uint8_t { now, candidate, backdated };
+// Replaces the stamp, if it still has the value `old`. `next.since` is ignored.
+void append_write_stamp(std::string& out, const std::string& key, std::string_view old,
+                        const core::stamp& next, stamp_time since);
+
+// The script whose presence in the server's cache shows that clients have used this database.
+[[nodiscard]] std::string trace_script(int database);
 
 }  // namespace redlock::protocol
 

@@ -126,7 +126,12 @@ resp_value memory_node::info(std::string_view section) const {
     add("master_replid", std::to_string(state_.replication_id));
     add("second_repl_offset", state_.was_promoted ? "1" : "-1");
   } else if (section == "memory") {
-    add("maxmemory_policy", "noeviction");
+    add("maxmemory_policy", state_.can_evict ? "allkeys-lru" : "noeviction");
+  } else if (section == "stats") {
+    text = "# Stats\r\n";
+    add("evicted_keys", std::to_string(state_.evicted_keys));
+  } else if (section == "commandstats" && state_.has_flushed_scripts) {
+    add("cmdstat_script|flush", "calls=1");
   } else if (section == "persistence") {
     add("aof_enabled", state_.is_durable ? "1" : "0");
   }

@@ -36,6 +36,9 @@ class memory_node {
     bool is_replica = false;
     bool is_durable = false;
     bool is_out_of_memory = false;
+    bool has_flushed_scripts = false;
+    bool can_evict = false;
+    std::uint64_t evicted_keys = 0;
   };
 
   // The engine must outlive the node.
@@ -48,7 +51,10 @@ class memory_node {
 
   // Becomes a new process with this state, without scripts and subscribers. The keys stay.
   void restart(const process_state& as);
-  void flush_scripts() noexcept { scripts_.clear(); }
+  void flush_scripts() noexcept {
+    scripts_.clear();
+    state_.has_flushed_scripts = true;
+  }
 
   [[nodiscard]] process_state& state() noexcept { return state_; }
   [[nodiscard]] keyspace& keys() noexcept { return keys_; }

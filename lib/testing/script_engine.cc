@@ -3,12 +3,12 @@
 #include "testing/script_engine.h"
 
 #include <array>
-#include <bit>
 #include <charconv>
 #include <cstdint>
 
 #include "testing/private_lua.h"
 #include "util/check.h"
+#include "util/sha1.h"
 
 namespace redlock::testing {
 namespace {
@@ -82,47 +82,6 @@ void set_global_list(lua_State* lua, const char* name, command_words words) {
   lua_setglobal(lua, name);
 }
 
-using sha1_state = std::array<std::uint32_t, 5>;
-constexpr std::size_t sha1_block = 64;  // bytes
-
-void add_block(sha1_state& sum, std::string_view block) noexcept {
-  std::array<std::uint32_t, 80> w{};
-  for (std::size_t i = 0; i < sha1_block; ++i) {
-    w[i / 4] = w[i / 4] << 8U | static_cast<unsigned char>(block[i]);
-  }
-  sha1_state v = sum;
-  for (std::size_t t = 0; t < w.size(); ++t) {
-    if (t >= 16) w[t] = std::rotl(w[t - 3] ^ w[t - 8] ^ w[t - 14] ^ w[t - 16], 1);
-    const auto [a, b, c, d, e] = v;
-    const std::uint32_t mixed = t < 20   ? ((b & c) | (~b & d)) + 0x5a827999U
-                                : t < 40 ? (b ^ c ^ d) + 0x6ed9eba1U
-                                : t < 60 ? ((b & c) | (b & d) | (c & d)) + 0x8f1bbcdcU
-                                         : (b ^ c ^ d) + 0xca62c1d6U;
-    v = {std::rotl(a, 5) + mixed + e + w[t], a, std::rotl(b, 30), c, d};
-  }
-  for (std::size_t i = 0; i < sum.size(); ++i) sum[i] += v[i];
-}
-
-// The digest by which a server names a script (FIPS 180-4), as 40 lower-case hexadecimal digits.
-std::string sha1_of(std::string_view text) {
-  std::string padded(text);
-  padded += '\x80';
-  while (padded.size() % sha1_block != sha1_block - 8) padded += '\0';
-  const std::uint64_t bits = std::uint64_t{text.size()} * 8;
-  for (int shift = 56; shift >= 0; shift -= 8) padded += static_cast<char>(bits >> shift);
-
-  sha1_state sum{0x67452301U, 0xefcdab89U, 0x98badcfeU, 0x10325476U, 0xc3d2e1f0U};
-  for (std::size_t at = 0; at < padded.size(); at += sha1_block) {
-    add_block(sum, std::string_view(padded).substr(at, sha1_block));
-  }
-  constexpr std::string_view digits = "0123456789abcdef";
-  std::string digest;
-  for (const std::uint32_t word : sum) {
-    for (int shift = 28; shift >= 0; shift -= 4) digest += digits[(word >> shift) & 15U];
-  }
-  return digest;
-}
-
 }  // namespace
 
 script_engine::script_engine() : lua_(lua_newstate(lua_heap::reallocate, &heap_), lua_close) {
@@ -145,7 +104,7 @@ script_engine::script_engine() : lua_(lua_newstate(lua_heap::reallocate, &heap_)
 const script_engine::script& script_engine::compile(std::string_view text) {
   if (const auto known = scripts_.find(text); known != scripts_.end()) return known->second;
   script made;
-  made.digest = sha1_of(text);
+  made.digest = util::sha1_of(text);
   if (luaL_loadbuffer(lua_.get(), text.data(), text.size(), "@user_script") == 0) {
     made.function = luaL_ref(lua_.get(), LUA_REGISTRYINDEX);
   } else {

@@ -88,6 +88,7 @@ struct a_pipeline : testing::Test,
   void on_promotion_record(core::milliseconds recorded, at /*now*/) noexcept override {
     events += "recorded " + std::to_string(recorded.count()) + ';';
   }
+  void on_stamps_changed(at /*now*/) noexcept override {}
   void on_warnings_changed() noexcept override {}
   void on_writes_changed() noexcept override {}
   void on_probe_error(std::string_view /*text*/) noexcept override {}
@@ -107,7 +108,10 @@ struct a_pipeline : testing::Test,
   protocol::server_info info;
   const std::array<voter_names, 2> names{voter_names("{a}"), voter_names("{b}")};
   command_pipeline pipeline{loop, config, server.link(), info, *this, true};
-  vote_checker checker{pipeline, *this, info.who, true, names};
+  const core::guard_config no_stamps{.restarts = false};
+  std::optional<std::uint64_t> last_process;
+  stamp_checker stamps{pipeline, *this, info, no_stamps, 0, names, last_process};
+  vote_checker checker{pipeline, *this, info.who, stamps, true, names};
   health_check health{pipeline, *this, info, true};
   inspect_reader inspector{pipeline};
 };

@@ -72,6 +72,17 @@ it_exchanges_tokens() {
   pass_token "$current" "$released"
 }
 
+it_keeps_the_lock_of_the_release_across_a_flush() {
+  local port
+  use_released_acl
+  "$current" run --wait 30s r -- true
+  "$released" acquire --wait 30s --ttl 1m r
+  for port in $(node_ports); do redis-cli -p "$port" FLUSHDB; done
+  exits 69 "$current" acquire r
+  await exits 69 "$current" nodes --require all
+  contains "$scratch/exits.out" flushed || fail "$(cat "$scratch/exits.out")"
+}
+
 take_fences_in_turn() {
   local kind tool
   for kind in --ttl=10s --resource=q --owner=a --shared; do

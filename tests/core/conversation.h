@@ -118,7 +118,11 @@ class conversation {
   void answer(node_id n, redlock::answer a, milliseconds key_left = 0ms) {
     ASSERT_FALSE(unanswered_[n].empty()) << "node " << int{n} << " has not been asked";
     const command c = take_oldest(n);
-    const reply r{.to = c, .answer = a, .key_left = key_left, .guard = renewal_guards_[n]};
+    const reply r{.to = c,
+                  .answer = a,
+                  .key_left = key_left,
+                  .may_have_forgotten = losing.contains(n),
+                  .guard = renewal_guards_[n]};
     say([&] { op_.on_reply(r, now_, out_); });
   }
   void refuse_for(node_id n, holder_id holder) {
@@ -346,6 +350,7 @@ class conversation {
   }
   [[nodiscard]] int times(event n) const { return told_.at(static_cast<std::size_t>(n)); }
 
+  node_set losing;                       // The nodes whose stamps show a flush or an eviction.
   std::function<void()> listen = [] {};  // called after every word
 
  private:

@@ -96,6 +96,44 @@ class a_renewal : public testing::Test {
   conversation c_{slow_terms()};
 };
 
+TEST_F(a_renewal, CountsAKeptKeyAtOnceOnANodeThatKeepsEvicting) {
+  c_.cut(0);
+  c_.losing = {1};
+  for (int i = 0; i < 10; ++i) {
+    EXPECT_TRUE(succeeds());
+    c_.pass(30s);
+  }
+}
+
+TEST_F(a_renewal, CountsAKeyThatSuchANodeHasLostFiveSecondsAfterItsRefill) {
+  c_.losing = {1};
+  c_.renew();
+  c_.answer(1, answer::absent);
+  c_.answer_all(answer::yes);
+  c_.answer_all(answer::yes);  // the refill
+  c_.cut(0);
+  c_.pass(5s);
+  EXPECT_FALSE(succeeds());
+  c_.pass(100ms);
+  EXPECT_TRUE(succeeds());
+}
+
+// The key may have expired, and a late refill may have brought it back after a rival's vote.
+TEST_F(a_renewal, CountsNoKeyAsKeptWhoseConfirmationHasEnded) {
+  c_.cut(1);
+  for (int i = 0; i < 2; ++i) {
+    c_.pass(40s);
+    ASSERT_TRUE(succeeds());
+  }
+  c_.losing = {1};
+  c_.cut(0);
+  c_.connect(1);
+  c_.answer_all(answer::yes);
+  EXPECT_FALSE(succeeds());
+  c_.losing = {};
+  EXPECT_TRUE(succeeds());
+}
+
 TEST_F(a_renewal, CountsARestartedNodeOnlyIfItWasRequestedAfterThePause) {
   c_.cut(0);
   c_.restart(1, 5s);

@@ -62,7 +62,7 @@ TEST(max_ttl, lengthens_only_the_guards_of_its_own_client) {
   const nanoseconds left = guard_left(1s);
   EXPECT_GT(left, 3s);
   EXPECT_LE(left, 68002ms);
-  EXPECT_EQ(nodes.keys(), 0U);
+  EXPECT_EQ(nodes.keys(), 1U) << "only the stamp";
 }
 
 }  // namespace

@@ -33,7 +33,8 @@ class AServer(unittest.TestCase):
     def start(self):
         self.client = self.server.start()
         for text in self.scripts:
-            self.client.ask("SCRIPT", "LOAD", text)
+            if "redlock db" not in text:  # Without a stamp, the trace would show a flush.
+                self.client.ask("SCRIPT", "LOAD", text)
 
     def run_all(self, verb, prefix, **ttl):
         for lock in self.locks:

@@ -122,6 +122,13 @@ void draw_covered_procedures(fault_profile& w, chance& c) {
   w.ttl_ms = c.between(12'000, 16'000);
 }
 
+// Adds flushes and evictions where the promise's conditions allow them.
+void draw_covered_losses(fault_profile& w, chance& c) {
+  if (c.of_1000(600)) return;
+  if (w.notices_flushes()) draw_weights({&w.flush_all}, 600, 5, c);
+  if (w.notices_evictions()) draw_weights({&w.evict}, 600, 10, c);
+}
+
 // Each of the next functions draws worlds that provoke one sequence of faults. These worlds
 // leave out most other faults.
 
@@ -297,6 +304,7 @@ std::vector<listed_event> listed_events(deployment_kind topology) {
        {stop_node, long_stop, slow_node, errors, out_of_memory, crash_node, amnesia, snapshot,
         slow_load, widespread}},
       {"a server is replaced", {replace_server}},
+      {"servers are flushed, or evict keys", {flush_all, evict}},
       {"operators follow the runbook", {ttl_limit_change}},
       {"clients' wall clocks are wrong", {wall_ahead, wall_behind}}};
   if (topology != whole_cluster) events.push_back({"the node list changes", {rollout}});
@@ -349,6 +357,7 @@ fault_profile draw_covered_world(std::uint64_t seed) {
     draw_covered_faults(w, c);
     draw_covered_procedures(w, c);
     if (w.owners != 0 && c.of_1000(500)) w.new_owners = 400;
+    draw_covered_losses(w, c);
   }
   if (w.fenced != 0) w.permit_claims = 0;  // A permit has no fence.
   if (w.no_info != 0) w.hand_over = 0;
@@ -370,6 +379,8 @@ std::string_view broken_condition(const fault_profile& p) {
   }
   if (p.durable != 0 && p.amnesia + p.disown + p.failover != 0)
     return "a durable server keeps its files";
+  if ((p.flush_all != 0 && !p.notices_flushes()) || (p.evict != 0 && !p.notices_evictions()))
+    return "the stamps show each flush and eviction";
   if (p.hand_over != 0 && p.no_info != 0) return "adopt() has INFO";
   if (p.stale_tokens != 0) return "no released token is adopted";
   if (p.fenced != 0 && p.permit_claims != 0) return "every holder is fenced";

@@ -56,7 +56,8 @@ TEST(covered_worlds, are_known_to_break_a_condition_with_any_of_these_knobs) {
   for (const char* const knobs_to_turn :
        {"restart_guard=0", "ttl_ms=9999", "attempt_limit_ms=100", "clock_ppm=5000",
         "clock_spread_ms=1001", "clock_forward=1", "durable=1 amnesia=1", "hand_over=1 no_info=1",
-        "stale_tokens=1", "fenced=1 permit_claims=1", "swap_nodes=1", "hasty_rollouts=1"}) {
+        "stale_tokens=1", "fenced=1 permit_claims=1", "swap_nodes=1", "hasty_rollouts=1",
+        "evict=1 no_info=1", "flush_all=1 durable=1 crash_node=1"}) {
     EXPECT_NE(broken_condition(turned(sound, knobs_to_turn)), "") << knobs_to_turn;
   }
 }
@@ -70,7 +71,7 @@ TEST_P(covered_worlds_of_a_topology, have_every_listed_event_and_no_other) {
   }
   coverage seen;
   const auto has_occurred = [&seen](fault f) { return seen.of(f) > 0; };
-  for (std::uint64_t seed = 1; seed <= seeds && !std::ranges::all_of(listed, has_occurred);
+  for (std::uint64_t seed = 1; seed <= 2 * seeds && !std::ranges::all_of(listed, has_occurred);
        ++seed) {
     const fault_profile world = fault_profile::drawn(seed);
     if (!world.is_covered() || world.deployment() != GetParam()) continue;

@@ -41,6 +41,7 @@ constexpr std::array weights{
     weight{fault::amnesia, &fault_profile::amnesia},
     weight{fault::failover, &fault_profile::failover},
     weight{fault::flush_all, &fault_profile::flush_all},
+    weight{fault::evict, &fault_profile::evict},
     weight{fault::lose_key, &fault_profile::lose_key},
     weight{fault::overwrite, &fault_profile::overwrite},
     weight{fault::clock_forward, &fault_profile::clock_forward},
@@ -207,7 +208,8 @@ void fault_injector::strike(server& s, std::size_t client, ns longest) {
   const real end = fault_end(p.down_ms != 0 && ends_process(f) ? p.down_ms * ms : longest);
   if (!is_allowed(f, s, client)) return;
   // The extra 2 s allow for a restart guard that rounds the uptime up (D3).
-  passed_at_ = end + (ends_process(f) ? p.guard_length() + 2'000 * ms : 0);
+  const bool is_guarded = ends_process(f) || f == fault::flush_all || f == fault::evict;
+  passed_at_ = end + (is_guarded ? p.guard_length() + 2'000 * ms : 0);
   run_.seen.saw(f);
   run_.note([&] {
     return std::string("FAULT ").append(fault_words.at(static_cast<std::size_t>(f))) + ", server " +
@@ -340,8 +342,14 @@ void fault_injector::afflict_server(fault f, server& s, real end) {
       disconnect_all(s);
       return s.replace_by_replica(end);
     case fault::flush_all:
-      s.lose_queues();
-      [[fallthrough]];
+      drop_keys(s, run_.profile.notices_flushes());
+      return s.keys().clear();
+    case fault::evict:
+      s.count_eviction();
+      if (run_.random.of_1000(300)) return;  // It was a key of another program.
+      drop_keys(s, run_.profile.notices_evictions());
+      if (run_.random.of_1000(300)) s.keys().clear();
+      return;
     case fault::lose_key:
       return lose_keys(s, false);
     case fault::overwrite:
@@ -489,6 +497,13 @@ void fault_injector::forget(server& s) {
 void fault_injector::lose_keys(server& s, bool is_noticed) {
   if (is_noticed) s.forgot = run_.now();
   if (!is_noticed) checkers_.safety.on_unnoticed_loss((s.taken_votes(0) | s.taken_votes(1)).size());
+  s.lose_locks();
+}
+
+// Like lose_keys(), but the guard is that of a stamp.
+void fault_injector::drop_keys(server& s, bool is_noticed) {
+  if (!is_noticed) return lose_keys(s, false);
+  if (s.has_voted) s.lost = run_.now();
   s.lose_locks();
 }
 

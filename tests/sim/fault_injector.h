@@ -42,6 +42,7 @@ class fault_injector {
   void step_clock_forward(server& s);
   void forget(server& s);
   void lose_keys(server& s, bool is_noticed);
+  void drop_keys(server& s, bool is_noticed);
   void calm_down();
 
   run_state& run_;

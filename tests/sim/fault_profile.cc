@@ -120,6 +120,7 @@ constexpr std::array all_knobs{
     REDLOCK_SIM_KNOB(amnesia),
     REDLOCK_SIM_KNOB(failover),
     REDLOCK_SIM_KNOB(flush_all),
+    REDLOCK_SIM_KNOB(evict),
     REDLOCK_SIM_KNOB(lose_key),
     REDLOCK_SIM_KNOB(overwrite),
     REDLOCK_SIM_KNOB(clock_forward),
@@ -679,6 +680,11 @@ fault_profile fault_profile::drawn(std::uint64_t seed) {
   // The worlds that judge the order of a queue, or the grants of a burst, need every acquire.
   const bool may_give_up = w.contended + w.burst == 0 && !w.is_orderly();
   if (may_give_up && chance(seed + 1).of_1000(200)) w.time_limits = 400;
+  // A world with flushes may have evictions in their place, or as well.
+  if (chance c(seed + 2); !w.is_covered() && w.flush_all > 0 && c.of_1000(600)) {
+    w.evict = w.flush_all;
+    if (c.of_1000(500)) w.flush_all = 0;
+  }
   return w;
 }
 

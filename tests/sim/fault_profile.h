@@ -225,13 +225,14 @@ struct fault_profile {
   knob_value clock_ppm = 0;          // The largest error of a clock's rate, in parts per million.
   knob_value clock_spread_ms = wall_spread / ms;  // How far apart the servers' clocks start.
 
-  // Events that can break exclusion. The restart guard protects against `amnesia` and `failover`,
-  // and the clock guard against `clock_forward`. If no guard notices a loss of keys, the checks
+  // Events that can break exclusion. The restart guard protects against the first four, and the
+  // clock guard against `clock_forward`. If no guard notices a loss of keys, the checks
   // demand exclusion only while a lease has enough keys left.
   knob_value amnesia = 0;         // Weight: a server crashes, and restarts without its keys.
   knob_value failover = 0;        // Weight: a replica that lacks the key takes a server's place.
-  knob_value flush_all = 0;       // Weight: a server loses its keys and queues, but keeps running.
-  knob_value lose_key = 0;        // Weight: a server loses its lock keys, as by eviction.
+  knob_value flush_all = 0;       // Weight: a server loses all its keys, but keeps running.
+  knob_value evict = 0;           // Weight: a server evicts other keys, its lock keys, or all keys.
+  knob_value lose_key = 0;        // Weight: another program deletes a server's lock keys.
   knob_value overwrite = 0;       // Weight: another program overwrites a lock's key.
   knob_value clock_forward = 0;   // Weight: a server's clock steps forward.
   knob_value fast_nodes_ppm = 0;  // All servers' clocks run this much faster, in parts per million.
@@ -324,10 +325,21 @@ struct fault_profile {
         (nodes > 1 && deployment() != deployment_kind::whole_cluster) || wrong_walls == 0;
     return clock_guard != 0 && clock_back == 0 && has_measure;
   }
+  // True if the markers (V5) or stamps (D10) show every flush.
+  [[nodiscard]] bool notices_flushes() const noexcept {
+    // Some clients with odd options cannot load the trace, and a durable restart loses it.
+    const bool keeps_traces = deny_queues + odd_options == 0 &&
+                              (no_info == 0 || flush_scripts == 0) &&
+                              (durable == 0 || crash_node == 0);
+    return notices_restarts() && (!is_standalone() || keeps_traces);
+  }
+  [[nodiscard]] bool notices_evictions() const noexcept {
+    return notices_flushes() && no_info == 0;
+  }
   [[nodiscard]] bool loses_unnoticed() const noexcept {
     const bool forgets = amnesia + disown + failover + replace_server > 0 && !notices_restarts();
-    const bool notices_flushes = !is_standalone() && notices_restarts();  // V5
-    return forgets || (flush_all > 0 && !notices_flushes) || lose_key + overwrite > 0;
+    return forgets || (flush_all > 0 && !notices_flushes()) ||
+           (evict > 0 && !notices_evictions()) || lose_key + overwrite > 0;
   }
   [[nodiscard]] bool clocks_go_wrong() const noexcept {
     return (clock_forward > 0 && !notices_steps()) || fast_nodes_ppm > 0;
@@ -341,7 +353,7 @@ struct fault_profile {
   [[nodiscard]] bool keys_stand() const noexcept {
     const bool guarded = restart_guard + clock_guard > 0;
     const bool calm = amnesia + disown + failover + replace_server + clock_forward == 0 &&
-                      (is_standalone() || (!changes_masters() && flush_all == 0));
+                      flush_all + evict == 0 && !changes_masters();
     return within_promise() && (calm || (strict != 0 && !guarded));
   }
   // True if no attempt times out without a fault. The bound allows an attempt four message delays,

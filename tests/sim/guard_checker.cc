@@ -12,6 +12,10 @@ bool is_unverified(const traced_operation& c, const cast_vote& v) {
   return !c.host.paths[v.by->id].user.may_use_info;
 }
 
+bool is_within(nanoseconds guard, real fault_at, real at) {
+  return at >= fault_at && nanoseconds{at - fault_at} < guard;
+}
+
 }  // namespace
 
 void guard_checker::on_success(const traced_operation& c, core::event what) {
@@ -25,13 +29,14 @@ void guard_checker::on_success(const traced_operation& c, core::event what) {
 void guard_checker::check_grant(const traced_operation& c, tally& left) {
   const nanoseconds guard = c.guarded_ttl + run_.profile.succession_wait();
   const auto is_guarded = [guard](const cast_vote& v, real fault_at) {
-    return v.at >= fault_at && nanoseconds{v.at - fault_at} < guard;
+    return is_within(guard, fault_at, v.at);
   };
   if (!skips_restarts(check::restart_guard)) {
     apply(check::restart_guard, left, [&](const cast_vote& v) {
       ruling r{is_guarded(v, v.by->forgot)};
       if (c.safety.is_adoption() && is_unverified(c, v))
         r.exception = exemption::unverified_adoption;
+      if (is_within(c.guarded_ttl, v.by->lost, v.at)) r = {true};
       return r;
     });
   }
@@ -52,6 +57,10 @@ void guard_checker::check_renewal(const traced_operation& c, tally& left) {
     apply(check::renewal_after_restart, left, [&](const cast_vote& v) {
       ruling r{is_early(v, v.by->forgot)};
       if (is_unverified(c, v) && v.key_created < v.by->forgot) r.exception = exemption::kept_key;
+      // A node that has backed this lease since before the loss can have given a rival no vote.
+      const bool is_new_key = v.at >= v.by->lost && v.confirmed_since >= v.by->lost;
+      if (is_new_key && nanoseconds{c.safety.last_success().start - v.by->lost} < attempt_limit())
+        r = {true};
       return r;
     });
   }

@@ -1,6 +1,6 @@
 // guard_checker: checks that each grant and renewal has a quorum without the servers that must be
-// guarded (rules D3, D4, N9, V7). It derives those servers from the faults that really happened,
-// and never from a client's guards.
+// guarded (rules D3, D4, D10, N9, V7). It derives those servers from the faults that really
+// happened, and never from a client's guards.
 
 #ifndef REDLOCK_TESTS_SIM_GUARD_CHECKER_H
 #define REDLOCK_TESTS_SIM_GUARD_CHECKER_H

@@ -9,6 +9,7 @@
 #include "protocol/script_cache.h"
 #include "protocol/scripts.h"
 #include "protocol/shard_probe.h"
+#include "protocol/stored_format.h"
 
 namespace redlock::sim {
 
@@ -31,7 +32,15 @@ bool is_for_idle_marker(testing::command_words words) {
   return key.find('{') != key.npos && std::ranges::none_of(lock_keys, is_in_lane_of);
 }
 
-bool loads_script(std::string_view commands) { return commands.find("\r\nSCRIPT\r\n") < 16; }
+// True for a later round of a stamp's setup (D10), which travels as one piece.
+bool sets_stamp_up(std::string_view commands) {
+  return commands.find("\r\ncommandstats\r\n") != commands.npos ||
+         commands.find(protocol::trace_script(0)) != commands.npos;
+}
+
+bool loads_script(std::string_view commands) {
+  return commands.find("\r\nSCRIPT\r\n") < 16 || sets_stamp_up(commands);
+}
 
 // Returns when a busy server next reads its connections. Each server has its own offset, so that
 // the servers do not all read at the same time.
@@ -126,7 +135,7 @@ std::size_t link::send(std::string_view bytes) {
     transmit(std::string(bytes));
     return bytes.size();
   }
-  if (path_.has_records) {
+  if (path_.has_records || (has_only_set_up_ && sets_stamp_up(bytes))) {
     transmit(std::string(bytes));
     return bytes.size();
   }

@@ -92,6 +92,7 @@ void safety_checker::on_reply(const core::reply& r) {
     return;
   }
   const ns ttl = length(r.to.ttl);
+  if (now() >= at.confirmed_until) at.confirmed_since = key_set_.at(nodes_[n]);
   at.confirmed_until = std::max(at.confirmed_until, at.written + ttl - drift_of(ttl));
   if (!is_of_round) return;
   round_.votes.push_back({.node = n,
@@ -100,6 +101,7 @@ void safety_checker::on_reply(const core::reply& r) {
                           .run_id = at.run_id,
                           .at = key_set_.at(nodes_[n]),
                           .key_created = key_created_.at(nodes_[n]),
+                          .confirmed_since = at.confirmed_since,
                           .fence = r.fence});
 }
 

@@ -38,6 +38,7 @@ struct cast_vote {
   real at = 0;  // When the server set or extended the key.
   // When the server last ran an acquire or refill, which may have created the key.
   real key_created = 0;
+  real confirmed_since = 0;  // Since when the node's confirmations of the key have had no gap.
   std::uint64_t fence = 0;
 };
 
@@ -84,6 +85,7 @@ class safety_checker {
     // The key's expiry that the node has confirmed, minus the drift, on the client's clock. A step
     // of the node's clock resets this to 0.
     ns confirmed_until = 0;
+    real confirmed_since = 0;
   };
 
   void on_input(const client::operation_input& input);

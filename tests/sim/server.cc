@@ -238,6 +238,7 @@ void server::report(protocol::script what, std::string_view name, testing::comma
     return line + ": " + text_of_reply(reply);
   });
   const bool may_set = what != release && what != release_entry && what != leave;
+  has_voted = has_voted || (may_set && what != join && is_number && reply.number > 0);
   const bool is_look = what == join && arguments.size() > 1 && arguments[1] == "0";
   on_script_(*this, {what, key, vote, arguments[0], may_set && is_number && reply.number > 0,
                      is_look, reply.number});
@@ -264,13 +265,15 @@ bool server::has_waiter(std::size_t key, core::node_id vote, std::string_view ba
 void server::restart(real up_at) {
   down = up_at;
   stopped = loads = 0;
+  has_voted = false;
   restarted = run_.now();
   promoted = recorded = no_time;
   run_id_ = run_.random.next();
   node_.restart({.run_id = run_id_,
                  .replication_id = run_.random.next(),
                  .started = nanoseconds{clock.at(up_at)},
-                 .is_durable = run_.profile.durable != 0});
+                 .is_durable = run_.profile.durable != 0,
+                 .can_evict = run_.profile.evict != 0});
 }
 
 void server::replace_by_replica(real up_at) {

@@ -98,6 +98,7 @@ class server {
   void put_foreign_key(const testing::keyspace::entry& e);
   void remove_stuck_key();
   void lose_locks();  // Deletes the locks and their fence counters.
+  void count_eviction() noexcept { ++node_.state().evicted_keys; }
   void lose_counters();
   void lose_queues();
   void restore_snapshot();  // Brings back the keys of some earlier moment.
@@ -119,6 +120,9 @@ class server {
   // When the server last forgot keys, and when its clock last stepped. Only faults that a guard can
   // detect are recorded here.
   real forgot = no_time, stepped = no_time;
+  real lost = no_time;  // When it last lost keys while running, if a stamp shows that (D10).
+  // True once this process has set a lock's key. An earlier loss needs no guard.
+  bool has_voted = false;
   real busy = 0;  // When the server will have run all commands that have arrived so far.
   real restarted = no_time;
   real lost_counter = no_time;

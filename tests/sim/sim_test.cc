@@ -168,6 +168,24 @@ TEST(a_world_with_guards, survives_nodes_that_forget_and_clocks_that_go_forward)
   EXPECT_GT(seen.judged(check::exclusion), 0U);
 }
 
+TEST(a_world_with_guards, survives_flushes_and_evictions_in_each_topology) {  // D10
+  const fault_profile losing =
+      turned({},
+             "clients=3 claims=40 ttl_ms=300 wait_ms=400 hold_ms=400 renews=1 delay_us=2000 "
+             "chaos_ms=4000 fault_gap_ms=400 fault_ms=300 block=2 flush_all=1 evict=2 cut=3 "
+             "after_cut=1000 late_ms=1000 witness_window_ms=300 attempt_limit_ms=50 strict=1");
+  for (const std::string nodes : {"nodes=1", "nodes=3", "deployments=1", "deployments=3"}) {
+    const fault_profile world = turned(losing, nodes).fitted_to_topology();
+    bool fails_unguarded = false;
+    for (std::uint64_t seed = 1; seed <= 10; ++seed) {
+      const auto found = run_world(turned(world, "restart_guard=1 strict=0"), seed);
+      EXPECT_FALSE(found) << nodes << ", seed " << seed << ": " << found->broken.what;
+      fails_unguarded = fails_unguarded || run_world(turned(world, "holders_only=1"), seed);
+    }
+    EXPECT_TRUE(fails_unguarded) << nodes;
+  }
+}
+
 TEST(a_world_that_must_fail, is_one_that_adopts_on_unverified_nodes_with_older_keys) {  // T3
   const fault_profile world = turned(
       {},

@@ -20,12 +20,13 @@ void timing_checker::judge(operation_step step) {
   // The operation may disregard a node's yes if the renewal began during that node's guard (N9). A
   // renewal that still matters began at most max_ttl before the end of the validity. So a guard
   // that lasted beyond that point excuses the disregarded yes, and the rule checkers see the reply
-  // as `guarded`.
+  // as `guarded`. So does a stamp that shows a loss of keys (D10).
   core::reply discounted;
   if (step.input.is_discounted &&
-      run_.exempts(
-          check::loss, exemption::guarded_renewal,
-          local(step.input.reply->guard.until) > op_->valid_until - length(op_->config.max_ttl))) {
+      run_.exempts(check::loss, exemption::guarded_renewal,
+                   step.input.reply->may_have_forgotten ||
+                       local(step.input.reply->guard.until) >
+                           op_->valid_until - length(op_->config.max_ttl))) {
     discounted = {.to = step.input.reply->to, .answer = answer::guarded};
     step.input.reply = &discounted;
   }

@@ -17,7 +17,7 @@ inline void check_warnings(run_state& run, const node_status& node, double drift
   const double highest_rate = static_cast<double>(1'000'000 + p.clock_ppm + p.fast_nodes_ppm) /
                               static_cast<double>(1'000'000 - p.clock_ppm);
   const bool clocks_gain = p.clock_forward > 0 || highest_rate > 1 + drift_factor;
-  const bool keys_vanish = clocks_gain || p.flush_all > 0 || p.loses_unnoticed();
+  const bool keys_vanish = clocks_gain || p.flush_all + p.evict > 0 || p.loses_unnoticed();
   for (const node_warning& w : node.warnings) {
     if ((w.code == "clock_rate" && !clocks_gain) || (w.code == "lost_keys" && !keys_vanish))
       run.violated("warning", w.code + " has no cause");

@@ -19,7 +19,7 @@ from bank import Bank, Client, Damage, Order
 from clients import EXAMPLES, output_of
 from django.test import override_settings
 from stores import Store, mariadb, mysql, postgresql, private_nodes, redis, seaweedfs
-from support.live import wait_until
+from support.live import ask, wait_until
 from support.manual import Server, page
 from support.sandboxes import run_sandbox
 from trap import Trap
@@ -136,9 +136,9 @@ class TheRealLock(unittest.TestCase):
         self.nodes, directory = self.enterContext(run_sandbox("redlock", "-n", "3"))
         self.masters = Server.all_in(directory)
 
-    def flush(self) -> None:
+    def delete_lock(self) -> None:
         for master in self.masters:
-            master.order("FLUSHALL")
+            ask(master.port, "DEL", "redlock:account/7")
 
     def check_second_holders(self, lists: list[str], fault: Callable[[], None]) -> None:
         """Each client is stopped inside its critical section until all are inside."""
@@ -152,8 +152,8 @@ class TheRealLock(unittest.TestCase):
                 with verdict:
                     bank.expect_balance(100 - 10 * len(lists), *(paid for _, paid in holders))
 
-    def test_flushed_masters_give_second_holders_but_the_money_is_right(self) -> None:
-        self.check_second_holders([self.nodes] * 6, self.flush)
+    def test_deleted_locks_give_second_holders_but_the_money_is_right(self) -> None:
+        self.check_second_holders([self.nodes] * 6, self.delete_lock)
 
     def test_disjoint_node_lists_give_second_holders_but_the_money_is_right(self) -> None:
         others, _ = self.enterContext(run_sandbox("redlock", "-n", "3"))

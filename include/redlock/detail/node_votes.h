@@ -59,6 +59,11 @@ struct advice {
   }
   friend bool operator==(const advice&, const advice&) = default;
 };
+// True for the guards that a running server's loss of keys causes.
+[[nodiscard]] constexpr bool is_loss(no_vote_reason r) noexcept {
+  return r == no_vote_reason::flushed || r == no_vote_reason::evicted;
+}
+
 [[nodiscard]] REDLOCK_API advice advice_for(const node_status& n);
 
 }  // namespace redlock::detail

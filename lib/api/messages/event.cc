@@ -13,8 +13,9 @@ using detail::in_best_unit;
 std::string about_node(event_kind what, const node_status& n) {
   std::string text = "node " + n.node;
   if (what == event_kind::node_guarded) {
-    const bool has_stepped = n.no_vote == no_vote_reason::clock_stepped;
-    return text + ": " + n.no_vote_text() + (has_stepped ? detail::advice_for(n).suffix() : "");
+    const bool has_advice =
+        n.no_vote == no_vote_reason::clock_stepped || detail::is_loss(n.no_vote);
+    return text + ": " + n.no_vote_text() + (has_advice ? detail::advice_for(n).suffix() : "");
   }
   if (what == event_kind::node_replaced) return text + " is another server process than before";
   text += " is " + std::string(to_string(n.state));

@@ -68,18 +68,20 @@ std::string describe_guards(std::span<const node_answer> nodes, const votes& all
   if (!is_for_waiter) text += ", so wait (" + lock_option("wait").text() + ")";
   const bool covers_all_nodes = have_all_started && ends.size() >= all.nodes;
   bool has_news = false;
+  advice remedy;
   for (answer_group& g : group_answers(nodes)) {
     if (g.kind != answer::guarded || (covers_all_nodes && !g.cause.has_remark)) continue;
     has_news = true;
     g.left = {};
     text += "; " + g.clause();
+    if (is_loss(g.cause.no_vote)) remedy = advice_for(errc::no_quorum, g.kind, g.cause, g.text);
   }
   // With remote servers, or a manager that has worked, this may be a real outage, in which the
   // advice would admit a second holder. Only standalone nodes are guarded as "restarted".
   if (may_be_first_try && !has_news)
     text +=
         "; the URI parameter restart_guard=0 skips this, if a second holder would only waste work";
-  return text;
+  return text + remedy.suffix();
 }
 
 std::string describe_groups(errc code, std::vector<answer_group> groups, bool may_guess,

@@ -104,6 +104,14 @@ advice advice_for_guard(const answer_cause& cause) {
     return order("allow a complete INFO, or each new client waits again (docs/your-redis.md)");
   if (cause.no_vote == no_vote_reason::clock_stepped)
     return likely("a step of the server's clock, a lag of the client's clock");
+  if (is_loss(cause.no_vote) && cause.trouble == node_trouble::unknown) {
+    const char* const home =
+        cause.no_vote == no_vote_reason::flushed ? "a database or server" : "a server";
+    const char* const when = cause.scope == trouble_scope::marker ? "" : "if this recurs, ";
+    return {std::string(when) + "give the locks " + home +
+            " of their own, or use restart_guard=0 if a second holder would only waste work "
+            "(docs/your-redis.md)"};
+  }
   const bool has_fault = cause.scope == trouble_scope::marker ||
                          cause.scope == trouble_scope::witnesses ||
                          cause.ownership == owner_guard::unconfirmed;

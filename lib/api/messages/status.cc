@@ -36,6 +36,10 @@ std::string_view to_string(no_vote_reason g) noexcept {
       return "unverified";
     case no_vote_reason::clock_stepped:
       return "clock stepped";
+    case no_vote_reason::flushed:
+      return "flushed";
+    case no_vote_reason::evicted:
+      return "evicted";
   }
   return "unknown";
 }
@@ -74,7 +78,9 @@ std::string node_status::no_vote_text() const {
   if (no_vote == no_vote_reason::none) return {};
   const bool is_owner = ownership != owner_guard::none;
   const std::string why = ": " + std::string(is_owner ? to_string(ownership) : to_string(no_vote));
-  if (is_owner && ownership != owner_guard::new_owner) return "no vote for now" + why;
+  const bool hides_evictions = no_vote == no_vote_reason::evicted && no_vote_for.count() == 0;
+  if (hides_evictions || (is_owner && ownership != owner_guard::new_owner))
+    return "no vote for now" + why;
   // Rounded up to tenths of a second, so that the text never promises a vote too early.
   const auto tenths =
       std::chrono::ceil<std::chrono::duration<std::int64_t, std::deci>>(no_vote_for).count();

@@ -455,7 +455,7 @@ void lock_session::on_result(const core::command& c, const protocol::node_reply&
   if (r.answer != answer::yes || c.mode != core::lock_mode::exclusive) {
     coordinator_.before_reply(reply, r.owners, owner(), wait_context());
   }
-  const bool is_discounted = services_.tracer != nullptr && op_.lock().discounts(reply);
+  const bool is_discounted = services_.tracer != nullptr && op_.lock().discounts(reply, now);
   step({.what = input_kind::on_reply, .reply = &reply, .is_discounted = is_discounted}, now,
        [&](core::outbox& out) { op_.on_reply(reply, now, out); });
   coordinator_.after_reply(reply, wait_context());

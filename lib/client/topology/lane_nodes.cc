@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "redlock/detail/node_votes.h"
+
 namespace redlock::client {
 
 core::node_table::effects lane_nodes::update(core::lane_id lane,
@@ -10,7 +12,8 @@ core::node_table::effects lane_nodes::update(core::lane_id lane,
   for (core::node_id n = 0; n < routes_.size(); ++n) {
     route& r = routes_[n];
     r = {r.entry->route_of(lane, r.index), r.entry, r.index};
-    table_.set_route(n, {r.link->id(), r.guard, r.is_discovering});
+    table_.set_route(
+        n, {r.link->id(), r.guard, r.is_discovering, &r.link->stamps().guard_of(r.voter)});
   }
   const core::node_table::effects result = table_.update(e, now);
   update_queues();
@@ -69,7 +72,9 @@ core::node_set lane_nodes::answering(core::time_point since) const noexcept {
 }
 
 protocol::trouble lane_nodes::explain_guard(core::node_id n) const {
-  return routes_[n].entry->explain(routes_[n].voter, table_.guard_status(n));
+  const core::guard::status& status = table_.guard_status(n);
+  if (detail::is_loss(status.reason)) return routes_[n].link->explain_stamp();
+  return routes_[n].entry->explain(routes_[n].voter, status);
 }
 
 }  // namespace redlock::client

@@ -85,7 +85,7 @@ class master_link final : private connector::listener,
   void inspect(sender& from, core::node_id n, inspect_kind kind, core::voter_id v) {
     inspector_.enqueue(from, n, kind, v);
   }
-  void check_health();
+  void check_health(core::time_point now);
   // Reads the replication ID now, ahead of the next health check. Several calls with the same `now`
   // send one command.
   void read_role(core::time_point now) {
@@ -96,6 +96,7 @@ class master_link final : private connector::listener,
   }
 
   [[nodiscard]] vote_checker& checker() noexcept { return checker_; }
+  [[nodiscard]] const stamp_checker& stamps() const noexcept { return stamps_; }
   [[nodiscard]] marker_watcher& watcher() noexcept { return watcher_; }
   [[nodiscard]] command_pipeline& commands() noexcept { return pipeline_; }
   [[nodiscard]] const command_pipeline& commands() const noexcept { return pipeline_; }
@@ -146,6 +147,8 @@ class master_link final : private connector::listener,
   // and `limit` how long it waited.
   [[nodiscard]] node_answer explain(answer a, std::string_view reply = {},
                                     core::nanoseconds limit = {}) const;
+  // Returns the trouble behind a guard that a stamp has caused. Most have none.
+  [[nodiscard]] protocol::trouble explain_stamp() const;
   [[nodiscard]] const protocol::server_info& setup() const noexcept { return server_; }
   // Returns the server's error if this connection may not read markers; otherwise empty.
   [[nodiscard]] const std::string& marker_denial() const noexcept { return server_.marker_denial; }
@@ -230,6 +233,9 @@ class master_link final : private connector::listener,
   void on_promotion_record(core::milliseconds recorded, core::time_point now) noexcept override {
     pool_.apply(servers_.on_record(id_, recorded, now), now);
   }
+  void on_stamps_changed(core::time_point now) noexcept override {
+    pool_.apply({.has_changed = true}, now);
+  }
   void on_warnings_changed() noexcept override { pool_.publish(*this); }
   void on_writes_changed() noexcept override { pool_.publish_all(); }
   void on_probe_error(std::string_view text) noexcept override { status_.count_error(id_, text); }
@@ -279,8 +285,15 @@ class master_link final : private connector::listener,
   protocol::handshake handshake_{new_server_};
   command_pipeline pipeline_{loop_,   settings_, connector_.connection(),
                              server_, *this,     deployment_.has_slots()};
-  vote_checker checker_{pipeline_, *this, server_.who, settings_.guards[entry_].clocks,
-                        deployment_.names()};
+  stamp_checker stamps_{pipeline_,
+                        *this,
+                        server_,
+                        settings_.guards[entry_],
+                        listed().database,
+                        deployment_.names(),
+                        handshake_.last_process()};
+  vote_checker checker_{
+      pipeline_, *this, server_.who, stamps_, settings_.guards[entry_].clocks, deployment_.names()};
   health_check health_{pipeline_, *this, server_, settings_.require_noeviction};
   write_check writes_{loop_, pipeline_, *this, server_, settings_, troubles_};
   marker_watcher watcher_{pipeline_, deployment_.names()};

@@ -146,7 +146,7 @@ void node_pool::on_time(core::time_point now) noexcept {
 void node_pool::apply(const core::server_table::effects& e, core::time_point now) noexcept {
   // A new clock sample may have arrived since the time was cached.
   servers_time_at_ = {};
-  for (const core::server_id s : e.to_sample) links_[s]->check_health();
+  for (const core::server_id s : e.to_sample) links_[s]->check_health(now);
   if (!e.has_changed) {
     return loop_.timers().set(*this, std::min(servers_.next_timer(), update_at_));
   }

@@ -34,7 +34,7 @@ void health_check::start(bool refuses_writes) {
   const bool is_due = ++checks_ % checks_per_refresh == 0 || requires_noeviction_ || refuses_writes;
   if (is_due && !server_.who.eviction.empty()) {
     enqueue(memory);
-    if (protocol::can_evict(server_.who) && !server_.who.has_evicted) enqueue(stats);
+    if (protocol::can_evict(server_.who) && !server_.who.has_evicted()) enqueue(stats);
   }
   if (std::exchange(server_.must_rewrite_record, false)) record_promotion();
   if (role_.awaits_record()) enqueue(record_read);

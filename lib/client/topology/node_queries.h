@@ -33,7 +33,9 @@ class query_listener {
                               core::time_point now) noexcept = 0;
   // The promotion record was read again, and has this time on the server's clock.
   virtual void on_promotion_record(core::milliseconds recorded, core::time_point now) noexcept = 0;
-  // The warning about eviction or about a ttl_limit may have changed.
+  // The guard of a voter's stamp has changed.
+  virtual void on_stamps_changed(core::time_point now) noexcept = 0;
+  // The warning about eviction, the stamp or about a ttl_limit may have changed.
   virtual void on_warnings_changed() noexcept = 0;
   // The write_check has changed the server's trouble_record.
   virtual void on_writes_changed() noexcept = 0;

@@ -9,13 +9,16 @@ namespace {
 
 // Returns the callback through which the gate delivers held votes. `fault` is the error text for
 // any result but yes and guarded.
-auto to_sender(std::string_view fault, core::time_point now) noexcept {
-  return [fault, now, r = protocol::node_reply{}](const auto& vote, answer verdict) mutable {
-    r.answer = verdict;
-    r.fence = vote.fence;
-    r.text = verdict == answer::yes || verdict == answer::guarded ? std::string_view() : fault;
-    vote.from->on_result(vote.command, r, now);
-  };
+auto to_sender(const stamp_checker& stamps, std::string_view fault, core::time_point now) noexcept {
+  return
+      [&stamps, fault, now, r = protocol::node_reply{}](const auto& vote, answer verdict) mutable {
+        r.answer = verdict;
+        r.fence = vote.fence;
+        r.text = verdict == answer::yes || verdict == answer::guarded ? std::string_view() : fault;
+        r.may_have_forgotten = false;
+        if (verdict == answer::yes) stamps.judge(vote.voter, vote.command, r);
+        vote.from->on_result(vote.command, r, now);
+      };
 }
 
 }  // namespace
@@ -53,6 +56,7 @@ void vote_checker::write(const request& r, core::time_point now) noexcept {
       out += names_[v].read_marker;
       pipeline_.expect_reply({.plain = this, .voter = v, .step = marker_read}, now);
     });
+    stamps_.write_check(now);
     out += protocol::time_command;
     // `now` can be from before a pause, after which the attempt began. The sample would then look
     // too imprecise to keep, and an older one could leave the fence too low (F1).
@@ -85,19 +89,22 @@ void vote_checker::on_clock(const redisReply& reply, core::time_point sent,
     const auto is_valid = [&](core::voter_id v, const std::optional<core::marker>& read) {
       return listener_.on_marker(v, read, sample);
     };
-    gate_.on_clock(listener_.on_clock(sample, now), is_valid,
-                   to_sender("its marker could not be read", now));
+    const bool has_stepped = listener_.on_clock(sample, now);
+    stamps_.end_check(sample, now);
+    gate_.on_clock(has_stepped, is_valid, to_sender(stamps_, "its marker could not be read", now));
   } else if (reply.type != REDIS_REPLY_ERROR || protocol::is_denied(reply)) {
     listener_.fail(protocol::error_from_reply("TIME", reply), now);
   } else {
     listener_.on_clock({}, now);
-    gate_.on_clock_error(to_sender(protocol::text_of(reply), now));
+    stamps_.end_check({}, now);
+    gate_.on_clock_error(to_sender(stamps_, protocol::text_of(reply), now));
   }
 }
 
 void vote_checker::on_disconnected(std::string_view why, core::time_point now) noexcept {
   fenced_sent_ = {};
-  gate_.on_disconnected(to_sender(why, now));
+  stamps_.on_disconnected();
+  gate_.on_disconnected(to_sender(stamps_, why, now));
 }
 
 }  // namespace redlock::client

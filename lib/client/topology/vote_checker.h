@@ -1,7 +1,7 @@
 // vote_checker: does the I/O for one connection's core::vote_gate, which holds votes back until
-// they are checked. After the lock commands of each write, the checker reads the markers and the
-// server's clock. When those replies arrive, it passes the held votes on to their senders (D4, V5).
-// It also writes markers.
+// they are checked. After the lock commands of each write, the checker reads the markers, has the
+// stamp_checker read the stamps, and reads the server's clock. When those replies arrive, it passes
+// the held votes on to their senders (D4, D10, V5). It also writes markers.
 
 #ifndef REDLOCK_LIB_CLIENT_TOPOLOGY_VOTE_CHECKER_H
 #define REDLOCK_LIB_CLIENT_TOPOLOGY_VOTE_CHECKER_H
@@ -10,36 +10,24 @@
 #include <string>
 #include <vector>
 
-#include "client/topology/node_queries.h"
+#include "client/topology/stamp_checker.h"
 #include "core/safety/vote_gate.h"
-#include "protocol/stored_format.h"
 
 namespace redlock::client {
-
-// The key names of one voter that has a marker.
-struct voter_names {
-  explicit voter_names(std::string_view hash_tag)
-      : tag(hash_tag), marker_key(protocol::marker_key(tag)) {
-    protocol::append_command(read_marker, {"GET", marker_key});
-  }
-
-  std::string_view tag;  // Its hash tag; empty outside a cluster.
-  std::string marker_key;
-  std::string read_marker;  // The encoded GET command for its marker.
-};
 
 // Thread safety: the loop thread.
 class vote_checker final : private query {
  public:
   // `names` has one element for each voter, and is empty for a standalone node.
   vote_checker(command_pipeline& pipeline, query_listener& l, const protocol::identity& server,
-               bool checks_clock, std::span<const voter_names> names)
+               stamp_checker& stamps, bool checks_clock, std::span<const voter_names> names)
       : pipeline_(pipeline),
         listener_(l),
         server_(server),
+        stamps_(stamps),
         names_(names),
         writes_(names.size()),
-        gate_(checks_clock, !names.empty()) {}
+        gate_(checks_clock || stamps.is_on(), !names.empty()) {}
 
   void read_clock() { pipeline_.enqueue({.plain = this, .step = clock_read}); }
   void read_marker(core::voter_id v) {
@@ -52,24 +40,27 @@ class vote_checker final : private query {
 
   void on_script_write(const request& r) {
     gate_.on_written(r.command.what, r.voter);
+    stamps_.on_script_write(r);
     has_fenced_write_ |= r.command.fenced;
   }
   void on_write_end(core::time_point now) noexcept {
-    if (gate_.is_check_due()) write({.plain = this, .step = clock_read}, now);
+    if (gate_.is_check_due() || stamps_.is_check_due())
+      write({.plain = this, .step = clock_read}, now);
   }
   void on_script_reply(const request& to, const protocol::node_reply& r, core::time_point now) {
     if (!gate_.must_hold(to.command.what, r.answer)) return to.from->on_result(to.command, r, now);
-    gate_.hold(to.voter, {to.from, to.command, r.fence});
+    gate_.hold(to.voter, {to.from, to.command, r.fence, to.voter});
   }
   void on_disconnected(std::string_view why, core::time_point now) noexcept;
 
  private:
   enum step : std::uint8_t { clock_read, fenced_clock_read, marker_read, marker_write };
-  // A yes that gate_ holds back until the server's clock and marker have been checked.
+  // A yes that gate_ holds back until the server's clock, marker and stamp have been checked.
   struct vote {
     sender* from = nullptr;
     core::command command;
     std::uint64_t fence = 0;
+    core::voter_id voter = 0;
   };
 
   void send_write(core::voter_id v);
@@ -81,6 +72,7 @@ class vote_checker final : private query {
   command_pipeline& pipeline_;
   query_listener& listener_;
   const protocol::identity& server_;
+  stamp_checker& stamps_;
   const std::span<const voter_names> names_;
   // For each voter: the encoded command that is queued to write its marker.
   std::vector<std::string> writes_;

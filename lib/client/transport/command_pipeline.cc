@@ -52,7 +52,7 @@ void command_pipeline::open(connection& to, bool uses_tls) noexcept {
 }
 
 void command_pipeline::close() noexcept {
-  is_open_ = false;
+  is_open_ = is_paused_ = false;
   loop_.timers().clear(*this);
 }
 
@@ -96,6 +96,8 @@ void command_pipeline::flush(core::time_point now) noexcept {
         queue_.size_of(send_priority::renewals) > 0) {
       r = send_priority::renewals;
     }
+    if (is_paused_) r = send_priority::urgent;
+    if (is_paused_ && queue_.size_of(r) == 0) break;
     const request& next = queue_.front(r);
     const bool wanted = next.from == nullptr || next.from->wants(next.command, now);
     const bool is_held_back = wanted && window_.is_full_for(r) && !may_pass_window(r, now);

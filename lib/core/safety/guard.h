@@ -24,7 +24,7 @@ inline constexpr milliseconds default_witness_window{3000};
 
 // The guard settings for one entry of the node list.
 struct guard_config {
-  bool restarts = true;     // True if restarts, promotions and new owners are guarded (D3, V7).
+  bool restarts = true;     // True if lost keys and new owners are guarded (D3, D10, V7).
   bool clocks = true;       // True if clock steps are guarded (D4).
   milliseconds max_ttl{0};  // The longest TTL that a guard must outlast (D6, D11).
   double drift_factor = 0.01;

@@ -17,10 +17,20 @@ void key_tracker::void_confirmations(node_id n) noexcept {
 
 node_set key_tracker::confirmed_until(time_point t) const noexcept {
   node_set nodes;
-  for (node_id n = 0; n < confirmed_.size(); ++n) {
+  for (node_id n = 0; n < nodes_; ++n) {
     if (confirmed_[n] >= t) nodes.insert(n);
   }
   return nodes;
+}
+
+void key_tracker::on_yes(node_id n, bool is_trusted, time_point now, nanoseconds wait) noexcept {
+  if (is_trusted) {
+    waiting_.erase(n);
+  } else if (!is_unbroken(n, now)) {
+    waiting_.insert(n);
+    wait_end_ = now + wait;
+  }
+  lacking_.erase(n);
 }
 
 void key_tracker::on_success(node_set missed) noexcept {
@@ -279,12 +289,16 @@ bool held_lease::lacks_nodes() const noexcept {
   return lacks_quorum_ || !keys_.missing.empty() || !(keys_.refill_due - context_.nodes.up).empty();
 }
 
-// A restarted node may have voted for a rival's attempt and forgotten that vote. So the node's yes
-// counts only if the command was sent after the rival's attempt can no longer be granted (N9, G8).
-std::optional<bool> held_lease::trusts(const reply& yes) const noexcept {
+// A node that has lost keys may have voted for a rival's attempt and forgotten that vote. So its
+// yes counts only if the command was sent after the rival's attempt can no longer be granted (N9,
+// G8), or if the node has kept this lease's key and so has given no such vote.
+std::optional<bool> held_lease::trusts(const reply& yes, time_point now) const noexcept {
   const std::optional<time_point> start = start_of(yes.to);
   if (!start) return {};
-  return *start >= (keys_.kept.contains(yes.to.node) ? yes.guard.until_if_kept : yes.guard.until);
+  const node_id n = yes.to.node;
+  if (!yes.may_have_forgotten && *start >= yes.guard.until) return true;
+  return *start >= (keys_.kept.contains(n) ? yes.guard.until_if_kept : yes.guard.until) &&
+         keys_.has_kept(n, *start, now);
 }
 
 // Returns a lower bound on the time at which the command was sent, or nothing if the command is

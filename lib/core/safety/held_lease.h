@@ -12,7 +12,7 @@
 #ifndef REDLOCK_LIB_CORE_SAFETY_HELD_LEASE_H
 #define REDLOCK_LIB_CORE_SAFETY_HELD_LEASE_H
 
-#include <vector>
+#include <memory>
 
 #include "core/safety/quorum_round.h"
 #include "core/safety/types.h"
@@ -22,7 +22,9 @@ namespace redlock::core {
 // key_tracker: records which nodes are known to have the lease's key, and which need a refill.
 class key_tracker {
  public:
-  explicit key_tracker(std::size_t nodes) : confirmed_(nodes) {}
+  explicit key_tracker(std::size_t nodes)
+      : nodes_(static_cast<std::uint8_t>(nodes)),
+        confirmed_(std::make_unique<time_point[]>(nodes)) {}
 
   // Node n has confirmed that its key lasts at least until `until`.
   void confirm(node_id n, time_point until) noexcept;
@@ -31,6 +33,22 @@ class key_tracker {
   void void_confirmations(node_id n) noexcept;
   // Returns the nodes whose key is confirmed to last until `t`.
   [[nodiscard]] node_set confirmed_until(time_point t) const noexcept;
+
+  // A node that may have forgotten a vote can still count for a key that it has *kept* (N9). Each
+  // yes must then arrive before the previous confirmation ends, so that no rival can have got the
+  // node's vote in between. The first yes of that series must have been beyond doubt, or 5 s ago.
+
+  // True if node n has kept the key for a yes that arrives at `now`, to a command from `sent`.
+  [[nodiscard]] bool has_kept(node_id n, time_point sent, time_point now) const noexcept {
+    return is_unbroken(n, now) && (!waiting_.contains(n) || sent >= wait_end_);
+  }
+  // Node n has said yes to a renewal or refill. Call this before confirm(). If the yes begins a new
+  // series and is not trusted, the node waits for `wait`.
+  void on_yes(node_id n, bool is_trusted, time_point now, nanoseconds wait) noexcept;
+  void on_key_missing(node_id n) noexcept {
+    kept.erase(n);
+    lacking_.insert(n);
+  }
 
   // A round has succeeded without the nodes in `missed`. Each of them gets one refill (N2).
   void on_success(node_set missed) noexcept;
@@ -49,9 +67,18 @@ class key_tracker {
   node_set missing;  // The nodes that may lack the key, and so get extra refills.
 
  private:
+  [[nodiscard]] bool is_unbroken(node_id n, time_point now) const noexcept {
+    return now < confirmed_[n] && !lacking_.contains(n);
+  }
+
+  node_set lacking_;  // The nodes that have lacked the key since their last yes.
+  node_set waiting_;  // The nodes whose key counts as kept only from wait_end_ on.
+  std::uint8_t nodes_;
   std::uint8_t doublings_ = 0;  // How often the pause between extra refills has doubled.
   time_point extra_refills_at_{};
-  std::vector<time_point> confirmed_;  // For each node, until when its key is confirmed.
+  time_point wait_end_{};
+  // For each node, until when its key is confirmed. A vector would make each lease larger.
+  std::unique_ptr<time_point[]> confirmed_;
 };
 
 class held_lease {
@@ -97,7 +124,7 @@ class held_lease {
   [[nodiscard]] bool may_extend(time_point now) const noexcept;
   // Decides whether a yes to a renewal or refill counts as a vote, given the node's guard (N9). The
   // result is empty if the command is older than the last successful round.
-  [[nodiscard]] std::optional<bool> trusts(const reply& yes) const noexcept;
+  [[nodiscard]] std::optional<bool> trusts(const reply& yes, time_point now) const noexcept;
 
   [[nodiscard]] time_point valid_until() const noexcept { return valid_until_; }
   [[nodiscard]] time_point confirmed_at() const noexcept { return confirmed_at_; }

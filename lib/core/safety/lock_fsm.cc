@@ -325,28 +325,32 @@ void lock_fsm::on_written(const command& c, time_point now) noexcept {
   context_.releases.on_written(c, config().expired_by(now, c.ttl));
 }
 
-bool lock_fsm::discounts(const reply& r) const noexcept {
+bool lock_fsm::discounts(const reply& r, time_point now) const noexcept {
   return r.to.what == verb::renew && r.answer == answer::yes && is_held() &&
-         lease_.trusts(r) == false;
+         lease_.trusts(r, now) == false;
 }
 
 void lock_fsm::filter_reply(reply& r, time_point now) noexcept {
   const node_id n = r.to.node;
   check(n < config().nodes);
   if (r.to.attempt != context_.attempt || r.to.what >= verb::raise) return;
-  node_set& kept = lease_.keys().kept;
-  if (discounts(r)) r.answer = answer::guarded;
+  key_tracker& keys = lease_.keys();
   if (r.answer == answer::yes) {
     const round_kind kind = r.to.what == verb::acquire ? round_kind::acquire : round_.kind();
-    const bool is_first = kind == round_kind::acquire || kind == round_kind::adopt;
-    if (is_first ? !round_.guarded_nodes(kind).contains(n) : lease_.trusts(r) == true)
-      kept.insert(n);
+    if (kind == round_kind::acquire || kind == round_kind::adopt) {
+      if (!round_.guarded_nodes(kind).contains(n)) keys.kept.insert(n);
+    } else if (const std::optional<bool> is_trusted = lease_.trusts(r, now)) {
+      if (discounts(r, now)) r.answer = answer::guarded;
+      if (*is_trusted) keys.kept.insert(n);
+      const milliseconds limit = config().attempt_limit;
+      keys.on_yes(n, *is_trusted, now, limit + config().drift(limit));
+    }
   }
   // Record the reply to a renewal before advance() runs. The reply may show that the lease is lost,
   // and advance() could otherwise start another renewal.
   if (r.to.what == verb::renew && (!is_held() || lease_.may_extend(now))) {
     round_.on_renewal_reply(r);
-    if (vote_of(r.answer) == vote::no) kept.erase(n);
+    if (vote_of(r.answer) == vote::no) keys.on_key_missing(n);
   }
 }
 

@@ -154,7 +154,7 @@ class lock_fsm {
   }
   // True if `r` is a yes to a renewal, but must not count as a vote. Its node is guarded, and may
   // have forgotten a vote for a rival's attempt (N9).
-  [[nodiscard]] bool discounts(const reply& r) const noexcept;
+  [[nodiscard]] bool discounts(const reply& r, time_point now) const noexcept;
   // True if a release, renewal or refill is waiting for a node to reconnect.
   [[nodiscard]] bool waits_for_nodes() const noexcept;
   [[nodiscard]] lock_state state() const noexcept { return context_.state; }

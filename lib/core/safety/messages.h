@@ -167,6 +167,9 @@ struct reply {
   bool was_queued = false;   // For a join: the waiter's entry was already in the queue.
   // After a refusal: true if the holder is itself waiting for the requesting owner to release (E3).
   bool would_deadlock = false;
+  // After a yes to a renewal or refill: true if the node's stamp did not rule out a recent flush or
+  // eviction (D10).
+  bool may_have_forgotten = false;
   // After a refusal or a join: the permits that are free on this node.
   permit_set free_permits = 0;
   // After a refused acquire: identifies the token in the way, for the tie-break (G7).

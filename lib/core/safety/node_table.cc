@@ -40,6 +40,7 @@ void node_table::classify(node_id n, time_point now) noexcept {
   if (owned != nullptr) {
     one.status = owned->current(servers_->identity(one.server), one.status, now);
   }
+  if (one.next.stamp != nullptr) one.status = one.next.stamp->extend(one.status);
   const bool is_connecting =
       owned != nullptr ? one.next.is_discovering : state == server_state::connecting;
   if (is_connecting) known_.connecting.insert(n);

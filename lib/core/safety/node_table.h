@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "core/safety/server_table.h"
+#include "core/safety/stamp_guard.h"
 
 namespace redlock::core {
 
@@ -19,6 +20,7 @@ class node_table {
     const voter_guard* guard = nullptr;  // The voter's guard; null for a standalone node.
     // True while the client waits for the witnesses to name the owner.
     bool is_discovering = false;
+    const stamp_guard* stamp = nullptr;  // Null until the node has a link.
   };
 
   // At first, node n is the standalone server n. `servers` must outlive the table.

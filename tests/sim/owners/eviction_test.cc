@@ -31,7 +31,10 @@ class eviction : public scripted_world, public ::testing::WithParamInterface<top
     using testing::resp_value;
     ++questions_;
     if (!error_.empty()) return resp_value::error(error_);
-    if (section == "stats") return resp_value::bulk("evicted_keys:" + std::to_string(evicted_));
+    if (section == "stats") {
+      return resp_value::bulk(hides_count_ ? ""
+                                           : "# Stats\nevicted_keys:" + std::to_string(evicted_));
+    }
     return resp_value::bulk(&s == cache_ ? evicting_memory : memory_);
   }
 
@@ -54,6 +57,7 @@ class eviction : public scripted_world, public ::testing::WithParamInterface<top
   std::string error_;
   const server* cache_ = nullptr;  // This server can evict, whatever `memory_` says.
   int evicted_ = 0;
+  bool hides_count_ = false;
   int questions_ = 0;
 };
 
@@ -82,7 +86,62 @@ TEST_P(eviction, is_followed_while_connected) {
   memory_ = safe_memory;
   settle();
   EXPECT_EQ(warnings(), "");
-  EXPECT_EQ(ups_of_voters(), 3 * locks_->nodes().size());
+  // Each warning has had one event, and so has the end of the guard.
+  EXPECT_EQ(ups_of_voters(), 4 * locks_->nodes().size());
+}
+
+TEST_P(eviction, that_goes_on_stops_new_locks_until_a_guard_after_its_end_but_no_lease) {
+  start_with(evicting_memory);
+  const result<lease> held = locks_->acquire(lock_keys[1], {.ttl = 1s});
+  ASSERT_TRUE(held);
+  for (int i = 0; i < 100; ++i) {
+    ++evicted_;
+    EXPECT_TRUE(mentions(try_lock(), "evicted"));
+    pass(100 * ms);
+  }
+  pass(900 * ms);
+  EXPECT_TRUE(mentions(try_lock(), "evicted"));
+  pass(1'200 * ms);
+  EXPECT_EQ(try_lock(), "granted");
+  EXPECT_TRUE(held->held());
+}
+
+TEST_P(eviction, is_noticed_at_once_if_the_policy_is_hidden) {
+  start_with("");
+  EXPECT_EQ(try_lock(), "granted");
+  ++evicted_;
+  EXPECT_TRUE(mentions(try_lock(), "evicted"));
+}
+
+TEST_P(eviction, is_noticed_five_seconds_after_it_was_turned_on_even_if_it_is_off_again) {
+  start_with(safe_memory);
+  EXPECT_EQ(try_lock(), "granted");
+  ++evicted_;
+  pass(5'001 * ms);
+  EXPECT_TRUE(mentions(try_lock(), "evicted"));
+}
+
+TEST_P(eviction, is_noticed_although_a_health_check_has_seen_it_turned_off) {
+  evicted_ = 1;
+  start_with(evicting_memory);
+  for (int phase = 0; phase < 6; ++phase) {
+    memory_ = evicting_memory;
+    pass((12'000 + 800 * phase) * ms);
+    EXPECT_EQ(try_lock(), "granted");
+    ++evicted_;
+    memory_ = safe_memory;
+    pass(4'500 * ms);
+    EXPECT_TRUE(mentions(try_lock(), "evicted"));
+  }
+}
+
+TEST_P(eviction, costs_the_vote_if_the_count_is_hidden) {
+  hides_count_ = true;
+  start_with(evicting_memory);
+  EXPECT_TRUE(mentions(try_lock(), "INFO lacks evicted_keys"));
+  memory_ = safe_memory;
+  settle();
+  EXPECT_EQ(try_lock(), "granted");
 }
 
 TEST_P(eviction, is_ruled_out_by_maxmemory_0_but_not_by_a_hidden_limit) {

@@ -73,9 +73,10 @@ TEST_P(a_slow_route, is_not_left_for_a_slower_one) {
   }
 }
 
-// The next poll becomes overdue before such a probe has logged in, and that ends the probe.
+// The next poll becomes overdue before such a probe has logged in, and that ends the probe. From
+// 2.4 s, the old route itself ends about half of the leases.
 TEST(a_probe_of_a_sentinel, does_not_move_to_a_slower_route) {
-  for (const ns lag : {1'550 * ms, 2'000 * ms, 2'500 * ms}) {
+  for (const ns lag : {1'550 * ms, 2'000 * ms, 2'200 * ms}) {
     default_world world(deployment_kind::one_group);
     lock_manager& locks = world.add_client(/*uses_tls=*/false, {.connect_timeout = 10s});
     const lease held = locks.acquire(lock_keys[0]).value();

@@ -260,17 +260,17 @@ TEST_P(a_time_limit, on_slow_nodes_costs_no_connection_and_no_lease) {
   const std::size_t connections = world.connections();
   delay_replies(world, 300 * ms);
   std::size_t failed = 0;
-  std::array<std::uint64_t, 3> most_pending{};  // in each third of the time
-  for (std::size_t i = 0; i < 15'000; ++i) {
+  std::array<std::uint64_t, 3> most_pending{};  // in each third; the window grows in the first
+  for (std::size_t i = 0; i < 21'000; ++i) {
     locks.acquire_async(lock_keys[1], {.give_up_after = 20ms}).then([&](const result<lease>& r) {
       failed += r ? 0 : 1;
     });
     world.pass(ms);
-    std::uint64_t& most = most_pending.at(i / 5'000);
+    std::uint64_t& most = most_pending.at(i / 7'000);
     for (const node_status& n : locks.nodes()) most = std::max(most, n.pending);
   }
   world.pass(21 * ms);
-  EXPECT_EQ(failed, 15'000U);
+  EXPECT_EQ(failed, 21'000U);
   EXPECT_TRUE(held->held());
   EXPECT_EQ(locks.metrics().failed_renewals, 0U);
   EXPECT_EQ(world.connections(), connections);
