@@ -201,6 +201,22 @@ def promote(d: Deployment) -> None:
     d.order("REPLICAOF 127.0.0.1 1", "REPLICAOF NO ONE")
 
 
+def let_evict(d: Deployment) -> None:
+    d.order("CONFIG SET maxmemory 1gb", "CONFIG SET maxmemory-policy volatile-ttl")
+
+
+def evict_a_page(d: Deployment) -> None:
+    """The page expires first, so the server needs no other key for room."""
+    for master in d.masters:
+        used = int(re.search(r"used_memory:(\d+)", master.ask("INFO memory"))[1])
+        page = next(name for name in map(str, range(1000))
+                    if master.ask("SETRANGE", name, "50000000", "x").strip().isdigit())
+        master.order(f"PEXPIRE {page} 2000")
+        master.order(f"CONFIG SET maxmemory {used + 40_000_000}")
+        master.await_reply("INFO stats", r"evicted_keys:[1-9]")
+        master.order("CONFIG SET maxmemory 1gb")
+
+
 ADD_USER = orders(f"ACL SETUSER {USER}")
 DENY_QUEUES = acl("resetkeys ~redlock:* ~redlock-fence:*")
 # The server must still reply promptly. Redis 6.2 does so only after each 1,000 commands of an AOF.
@@ -265,7 +281,7 @@ ROWS = [
     Row("evicts", orders("CONFIG SET maxmemory 1gb", "CONFIG SET maxmemory-policy allkeys-lru"),
         orders("CONFIG SET maxmemory-policy noeviction"), "allkeys-lru",
         "give the locks a server of their own",
-        "allkeys-lru -> give the locks a server of their own.*maxmemory-policy noeviction",
+        "allkeys-lru, .* -> give the locks a server of their own.*maxmemory-policy noeviction",
         prepare=lambda d: d.flags.append("--require-noeviction"),
         fails="acquire fenced votes lease leader"),
 
@@ -379,6 +395,12 @@ ROWS = [
         lambda d: (DENY_QUEUES(d), promote(d), d.order(DISCONNECT)),
         ADD_USER, f"the promotion record: {KEY_DENIED}", ACL_REMEDY,
         r"SETUSER locker '~redlock-queue:\*'", fails=ALL_LOCKS, meanwhile="a replica of|READONLY",
+        quick_on=""),
+    Row("flushed", orders("DEL redlock-queue:redlock-queue:db0"), wait, "flushed",
+        "a database or server of their own", "has been flushed.* -> wait", fails=ALL_LOCKS,
+        quick_on=""),
+    Row("evicted", evict_a_page, wait, "evicted", "a server of their own",
+        "has evicted keys.* -> wait", prepare=let_evict, fails=ALL_LOCKS, on=EVERYWHERE,
         quick_on=""),
     Row("unverified", acl("-@dangerous"), ADD_USER, "unverified", "allow a complete INFO",
         r"SETUSER locker \+info", fails=ALL_LOCKS, meanwhile="INFO: NOPERM", quick_on=""),

@@ -27,6 +27,7 @@ add_library(storm_parts STATIC
   client_faults.cc
   clock_faults.cc
   ground.cc
+  loss_faults.cc
   member_faults.cc
   migration.cc
   node_faults.cc

@@ -40,6 +40,7 @@ struct fault_kind {
                                                     random& chance);
 // For the servers that store locks. Those of Sentinel groups and clusters are in member_faults().
 [[nodiscard]] std::vector<fault_kind> restart_faults(ground& where, const client_plan& plan);
+[[nodiscard]] std::vector<fault_kind> loss_faults(ground& where, random& chance);
 [[nodiscard]] std::vector<fault_kind> clock_faults(ground& where, const client_plan& plan,
                                                    random& chance);
 [[nodiscard]] std::vector<fault_kind> path_faults(ground& where, random& chance);

@@ -13,12 +13,13 @@
 
 namespace redlock::fault {
 
-// The first four are the numbers in the promise. Sentinel and Cluster add the others.
+// The numbers are those of the promise. Sentinel and Cluster add the others.
 enum class listed_event : std::uint8_t {
   client = 1,
   network = 2,
   server = 3,
   replacement = 4,
+  loss = 6,
   failover,
   migration,
 };
@@ -76,6 +77,9 @@ inline constexpr auto listed_faults = std::to_array<listed_fault>({
     {listed_event::server, "restarted from its AOF"},
 
     {listed_event::replacement, "replaced by an empty server"},
+
+    {listed_event::loss, "flushed"},
+    {listed_event::loss, "keys evicted"},
 
     {listed_event::failover, "failover requested", found_on::sentinel_and_cluster},
     {listed_event::failover, "failover of a paused master", found_on::sentinel_and_cluster},

@@ -43,18 +43,6 @@ fault_kind other_restart(ground& where) {
           [&where](std::size_t i) { return !where.members[i]->is_master(); }};
 }
 
-fault_kind master_flush(ground& where) {
-  return {"master flushed",
-          target::node,
-          4,
-          0,
-          [&where](std::size_t i) {
-            where.node(i).command({"FLUSHALL"});
-            return [] {};
-          },
-          [&where](std::size_t i) { return where.members[i]->is_master(); }};
-}
-
 // In both kinds of failover, the old master accepts writes until it learns of the new one.
 fault_kind sentinel_failover(ground& where) {
   return {"failover requested",
@@ -181,8 +169,7 @@ void space_out(std::vector<fault_kind>& changes) {
 
 std::vector<fault_kind> member_faults(ground& where, const client_plan& plan, random& chance) {
   std::vector<fault_kind> all = restart_faults(where, plan);
-  all.insert(all.end(),
-             {master_restart(where), master_flush(where), paused_master_failover(where)});
+  all.insert(all.end(), {master_restart(where), paused_master_failover(where)});
   if (where.cluster) {
     all.push_back(slot_migration(*where.cluster, chance));
     all.push_back(cluster_failover(where));

@@ -42,6 +42,7 @@ storm::storm(const client_plan& plan, ground& where, fault_set chosen)
   } else {
     append(kinds_, member_faults(where, plan, random_));
   }
+  append(kinds_, loss_faults(where, random_));
   append(kinds_, path_faults(where, random_));
   append(kinds_, client_faults(where));
   if (chosen == fault_set::listed) {

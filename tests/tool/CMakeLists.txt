@@ -74,7 +74,7 @@ add_test(NAME tool_probe
 set_tests_properties(tool_probe PROPERTIES LABELS live TIMEOUT 600)
 set(fault_test ${CMAKE_CURRENT_SOURCE_DIR}/fault_test.py $<TARGET_FILE:redlock_tool>)
 add_test(NAME tool_fault
-  COMMAND ${fault_test} Servers Routes Random TheEnd Guarded.test_with_a_ttl_limit)
+  COMMAND ${fault_test} Servers LostKeys Routes Random TheEnd Guarded.test_with_a_ttl_limit)
 set_tests_properties(tool_fault PROPERTIES LABELS live TIMEOUT 600 COST 90)
 add_test(NAME tool_default_guard COMMAND ${fault_test} Guarded.test_with_the_default_guard)
 add_executable(span_worker EXCLUDE_FROM_ALL span_worker.cc)

@@ -63,7 +63,7 @@ it_completes_in_zsh() {
   [ "$(wc -l <"$scratch/zsh")" = 12 ] || fail "$(cat "$scratch/zsh")"
   in_zsh redlock fault ''
   expect_line "$scratch/zsh" '^delay:Add this to each round trip'
-  [ "$(wc -l <"$scratch/zsh")" = 11 ] || fail "$(cat "$scratch/zsh")"
+  [ "$(wc -l <"$scratch/zsh")" = 13 ] || fail "$(cat "$scratch/zsh")"
   in_zsh redlock run --
   expect_line "$scratch/zsh" '^--ttl:Expiry of the lock'
   expect_line "$scratch/zsh" '^--fence:Pass a fencing token'

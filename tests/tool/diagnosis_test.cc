@@ -77,7 +77,7 @@ TEST(a_diagnosis, finds_what_is_wrong_with_one_node) {
             strings{"unsafe cluster n1"});
   EXPECT_EQ(with([](node_report& n) { n.info["run_id"] = "0"; }), strings{"unsafe duplicate n1"});
   EXPECT_EQ(with([](node_report& n) { n.info["maxmemory_policy"] = "volatile-ttl"; }),
-            strings{"unsafe eviction n1"});
+            strings{"weak eviction n1"});
   EXPECT_EQ(with([](node_report& n) { n.info["aof_enabled"] = "0"; }),
             strings{"unsafe restart n1"});
   EXPECT_EQ(with([](node_report& n) { n.config["appendfsync"] = "everysec"; }),
@@ -157,8 +157,7 @@ TEST(a_diagnosis, begins_with_the_reason_why_a_node_has_no_vote) {
   all[1].failures = {"BUSY script", "BUSY script"};
   client_view seen = all_voting(3);
   seen.nodes[1].no_vote = no_vote_reason::restarted;
-  EXPECT_EQ(names(all, seen),
-            (strings{"unsafe failure n1", "weak fresh n1", "unsafe eviction n1"}));
+  EXPECT_EQ(names(all, seen), (strings{"unsafe failure n1", "weak fresh n1", "weak eviction n1"}));
 }
 
 TEST(a_diagnosis, names_an_old_version_before_its_symptoms) {

@@ -16,10 +16,11 @@ it_names_every_planted_fault() {
   local -a nodes faults
   exits 1 "$redlock" doctor --json || fail "$(cat "$scratch/exits.err")"
   mapfile -t nodes < <(tr , '\n' <<<"$REDLOCK_NODES" | sed 's/.*@//; s,.*//,,; s/?.*//')
-  faults=(eviction restart replica cluster clock rights duplicate)
+  faults=(restart replica cluster clock rights duplicate)
   local i
-  for i in "${!faults[@]}"; do echo "${nodes[i + 1]} ${faults[i]}"; done >"$scratch/expected"
+  for i in "${!faults[@]}"; do echo "${nodes[i + 2]} ${faults[i]}"; done >"$scratch/expected"
   unsafe >"$scratch/found"
+  expect_line "$scratch/exits.out" "\"severity\":\"weak\",\"finding\":\"eviction\",\"node\":\"${nodes[1]}\""
   diff "$scratch/expected" "$scratch/found" || fail "$(cat "$scratch/exits.out")"
   expect_line "$scratch/exits.out" '"severity":"unsafe","finding":"quorum","node":null'
   expect_line "$scratch/exits.out" '"severity":"weak","finding":"count","node":null'
@@ -44,7 +45,7 @@ it_leaves_nothing_where_it_may_not_delete() {
   expect_line "$scratch/exits.out" ' ACL SETUSER careful \+pexpire \+del  # save it'
   [ "$(grep -c 'ACL SETUSER' "$scratch/exits.out")" = 1 ] || fail "a right is named twice"
   # shellcheck disable=SC2016  # expanded by the inner shell
-  await sh -c '[ "$(redis-cli -p "$0" DBSIZE)" = 0 ]' "$port"
+  await sh -c '[ "$(redis-cli -p "$0" KEYS "*")" = redlock-queue:redlock-queue:db0 ]' "$port"
 }
 
 it_names_what_a_user_lacks_for_fenced_locks() {
@@ -61,9 +62,9 @@ it_shows_colours_only_on_a_terminal() {
   need script
   exits 1 "$redlock" doctor || fail "$(cat "$scratch/exits.err")"
   if grep -q $'\x1b' "$scratch/exits.out"; then fail "colours in a pipe"; fi
-  expect_line "$scratch/exits.out" '^8 things are unsafe\.$'
+  expect_line "$scratch/exits.out" '^7 things are unsafe\.$'
   script --quiet --command "'$redlock' doctor" /dev/null >"$scratch/out" </dev/null || true
-  grep -q $'\x1b\\[1;31m8 things are unsafe' "$scratch/out" || fail "$(cat "$scratch/out")"
+  grep -q $'\x1b\\[1;31m7 things are unsafe' "$scratch/out" || fail "$(cat "$scratch/out")"
 }
 
 it_has_nothing_against_a_sound_deployment() {
@@ -79,11 +80,11 @@ it_gives_a_shared_finding_once_and_a_command_for_each_node() {
     nodes+=(--node "127.0.0.1:$port")
   done
   exits 1 "$redlock" doctor --no-restart-guard --node-timeout 20s "${nodes[@]}" || fail "not unsafe"
-  [ "$(grep -c 'may drop locks' "$scratch/exits.out")" = 1 ] || fail "$(cat "$scratch/exits.out")"
+  [ "$(grep -c 'when memory is short' "$scratch/exits.out")" = 1 ] || fail "$(cat "$scratch/exits.out")"
   expect_line "$scratch/exits.out" "^ +127\.0\.0\.1:$port +likewise\$"
   [ "$(grep -c 'CONFIG SET' "$scratch/exits.out")" = 3 ] || fail "$(cat "$scratch/exits.out")"
   expect_line "$scratch/exits.out" '^One thing is unsafe\.$'
-  exits 1 "$redlock" doctor --json "${nodes[@]}" || fail "not unsafe"
+  exits 1 "$redlock" doctor --json --no-restart-guard "${nodes[@]}" || fail "not unsafe"
   [ "$(unsafe | grep -c eviction)" = 3 ] || fail "$(cat "$scratch/exits.out")"
 
   exits 1 "$redlock" doctor --node 127.0.0.1:1 --node 127.0.0.1:2 || fail "not unsafe"

@@ -201,6 +201,34 @@ class Servers(InASandbox):
         self.ping(connection)
 
 
+class LostKeys(InASandbox):
+    def check(self, *options: str) -> None:
+        for verb in "flush", "evict":
+            self.start(*options)
+            masters = [(str(n), s.port) for n, s in enumerate(self.servers, 1)
+                       if ask(s.port, "ROLE").startswith("master")]
+            for _, port in masters:
+                ask(port, "CONFIG", "SET", "maxmemory", "2gb")
+            self.assertEqual(self.tool("acquire --wait 30s --ttl 1m job").returncode, 0)
+            done = self.tool(f"fault {verb} " + " ".join(number for number, _ in masters))
+            self.assertEqual((done.returncode, done.stderr), (0, ""))
+            for _, port in masters:
+                self.assertEqual(ask(port, "KEYS", "redlock:*job"), "")
+                self.assertEqual([ask(port, "CONFIG", "GET", name).split()[1]
+                                  for name in ("maxmemory", "maxmemory-policy")],
+                                 ["2147483648", "noeviction"])
+            self.assertEqual(self.tool("acquire job").returncode, 69)
+
+    def test_standalone(self) -> None:
+        self.check("-n", "3")
+
+    def test_sentinel(self) -> None:
+        self.check("--sentinel")
+
+    def test_cluster(self) -> None:
+        self.check("--cluster")
+
+
 class Routes(InASandbox):
     def test_a_route_keeps_the_parameters_and_grants_locks(self) -> None:
         self.start("-n", "3", "--ttl-limit", "10.5s")

@@ -22,7 +22,7 @@ it_says_what_speaks_against_a_node() {
   local first=${REDLOCK_NODES%%,*}
   redis-cli -u "${first%%[?]*}" CONFIG SET maxmemory-policy allkeys-lru >"$scratch/out"
   answers 0 nodes --node "$first"
-  expect_line "$scratch/exits.out" 'may drop locks before their time: maxmemory-policy is allkeys-lru'
+  expect_line "$scratch/exits.out" 'would evict keys under a memory limit: maxmemory-policy is allkeys-lru'
   expect_line "$scratch/exits.out" '^One node tolerates no failure'
   redis-cli -u "${first%%[?]*}" CONFIG SET maxmemory-policy noeviction >"$scratch/out"
   exits 69 nodes --node "${first%%[?]*}" || fail "$(cat "$scratch/exits.out")"
@@ -43,9 +43,9 @@ it_warns_once_of_a_node_that_can_evict() {
   expect_line "$scratch/exits.err" 'warning: .*it can evict keys'
   "${cli[@]}" CONFIG SET maxmemory 1 >"$scratch/out"
   "${cli[@]}" CONFIG SET maxmemory 1gb >"$scratch/out"
-  answers 0 nodes --node "$first" --json
-  expect_line "$scratch/exits.out" '"warnings":\[\{"code":"eviction","text":"it has evicted keys'
-  answers 0 nodes --node "$first"
+  answers 69 nodes --node "$first" --json
+  expect_line "$scratch/exits.out" '"no_vote":"evicted".*"warnings":\[\{"code":"eviction","text":"it has evicted keys'
+  answers 69 nodes --node "$first"
   expect_line "$scratch/exits.out" 'warning: it has evicted keys'
 }
 

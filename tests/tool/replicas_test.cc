@@ -23,9 +23,9 @@ TEST(doctor, checks_the_replicas_of_a_sentinel_group) {
   EXPECT_FALSE(healthy.says("replica")) << healthy.text;
 
   replica->configure("maxmemory-policy", "allkeys-lru");
-  EXPECT_TRUE(doctor().is(1, {"replica_eviction", replica.address()}));
+  EXPECT_TRUE(doctor().is(0, {"replica_eviction", replica.address()}));
   group.sentinels()[0]->require({"ACL", "SETUSER", "default", "-sentinel|replicas"});
-  EXPECT_TRUE(doctor().is(1, {"replica_eviction", replica.address()})) << "the master names it";
+  EXPECT_TRUE(doctor().is(0, {"replica_eviction", replica.address()})) << "the master names it";
   group.sentinels()[0]->require({"ACL", "SETUSER", "default", "+@all"});
   replica->set_password("other");
   EXPECT_TRUE(doctor().is(1, {"replica_unreachable", "password"}));
@@ -65,7 +65,7 @@ TEST(doctor, follows_the_addresses_that_a_client_uses_in_a_cluster) {
   nodes.skip_guard();
   const std::string flags = " --connect-timeout 10s --node-timeout 4s";
   nodes[4]->configure("maxmemory-policy", "allkeys-lru");
-  EXPECT_TRUE(tool(nodes.uri(), "doctor" + flags).is(1, {nodes[4].address() + "  is a replica"}));
+  EXPECT_TRUE(tool(nodes.uri(), "doctor" + flags).is(0, {nodes[4].address() + "  is a replica"}));
   nodes[4]->configure("maxmemory-policy", "noeviction");
 
   nodes[1].path().refuse();

@@ -517,6 +517,8 @@ class command_line {
         "  restart N...         Kill and start them\n"
         "  pause N...           Freeze them with SIGSTOP\n"
         "  resume N...          Let them continue\n"
+        "  flush N...           Delete all their keys with FLUSHALL\n"
+        "  evict N...           Make them evict all keys with a TTL, which takes 6 s\n"
         "  route NAME           Print a node list that leads through relays of its own\n"
         "  delay DURATION N...  Add this to each round trip of a route\n"
         "  cut N...             Silence a route, also for new connections\n"

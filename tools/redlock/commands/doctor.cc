@@ -47,8 +47,9 @@ std::string failover_note(const endpoint& cluster) {
 std::string flush_note(const node_report& n) {
   if (n.flushes.empty()) return {};
   return fmt::format(
-      "Note: {} has run {} since its start. A flush that includes the locks' database can give a "
-      "lock two holders, so give the locks a database of their own, and let no application run "
+      "Note: {} has run {} since its start. A flush that includes the locks' database ends their "
+      "leases, and stops new locks for a guard. So give the locks a database of their own, and let "
+      "no application run "
       "FLUSHALL.\n",
       printable(n.node), fmt::join(n.flushes, " and "));
 }
@@ -65,7 +66,7 @@ void add_guards_that_are_off(std::vector<finding>& to, const options& o) {
          fmt::format("with {}, {} can give a lock two holders", flag, event),
          "leave this guard on in every client, unless a second holder would only waste work"});
   };
-  if (!o.restart_guard) add("--no-restart-guard", "a restart or failover");
+  if (!o.restart_guard) add("--no-restart-guard", "a restart, failover, flush or eviction");
   if (!o.clock_guard) add("--no-clock-guard", "a clock that jumps forward");
 }
 

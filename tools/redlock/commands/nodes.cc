@@ -128,7 +128,7 @@ std::string as_table(const node_look& seen, const options& o) {
     }
     if (may_evict(n) && std::ranges::count(n.warnings, "eviction", &node_warning::code) == 0) {
       notes += fmt::format(
-          "{}: may drop locks before their time: maxmemory-policy is {}, not noeviction\n",
+          "{}: would evict keys under a memory limit: maxmemory-policy is {}, not noeviction\n",
           printable(n.node), printable(n.eviction));
     }
   }

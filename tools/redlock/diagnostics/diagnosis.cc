@@ -100,8 +100,9 @@ bool bars_node(const finding& f) {
 
 // 0 for what an operator must repair before the node votes, 1 for its guard, and 2 for the rest.
 int urgency_of(const finding& f) {
-  static const std::set<std::string> guards{"fresh",       "promoted", "unverified", "clock",
-                                            "unconfirmed", "unmarked", "new_owner"};
+  static const std::set<std::string> guards{"fresh",     "promoted",    "unverified",
+                                            "clock",     "unconfirmed", "unmarked",
+                                            "new_owner", "flushed",     "evicted"};
   if (bars_node(f) || f.name == "version") return 0;
   return guards.contains(f.name) ? 1 : 2;
 }
@@ -153,7 +154,7 @@ class diagnosis {
     check_role(n);
     check_identity(n);
     check_version(n);
-    check_eviction(n);
+    check_eviction(n, seen);
     check_durable(n);
     check_coverage(n);
     check_clock(n);
@@ -221,16 +222,28 @@ class diagnosis {
         fmt::format("upgrade it to Redis {}.{}, Valkey 7.2, or later", least.first, least.second));
   }
 
-  void check_eviction(const node_report& n) {
+  void check_eviction(const node_report& n, const node_status& seen) {
+    const bool lacks_stamp = std::ranges::count(seen.warnings, "stamp", &node_warning::code) > 0;
+    if (lacks_stamp) {
+      add(severity::weak, "stamp", n,
+          fmt::format(
+              "does not let user {} keep its stamp: a flush or eviction can give a lock two "
+              "holders",
+              n.user),
+          acl_fix(n.client, n.user, " '~redlock-queue:*'"));
+    }
+    const bool is_guarded = options_.restart_guard && entry_of(n).restart_guard && !lacks_stamp;
     const std::string policy = field(n.info, "maxmemory_policy");
     if (policy.empty() && !n.info.empty()) {
       add(severity::weak, "eviction", n,
-          "does not tell whether it drops locks when memory is short",
+          n.info.contains("evicted_keys") && is_guarded
+              ? "does not tell whether it stops granting new locks when memory is short"
+              : "does not tell whether it drops locks when memory is short",
           "look up its eviction policy, since hosted servers often evict by default; see "
           "docs/your-redis.md");
     }
     if (policy.empty() || policy == "noeviction") return;
-    found_.push_back(eviction_finding(n.info, n.client));
+    found_.push_back(eviction_finding(n.info, n.client, is_guarded));
     found_.back().node = n.node;
   }
 
@@ -401,6 +414,17 @@ class diagnosis {
         if (has_unsafe(n, "clock") || is_any_clock_behind()) return;
         return add(severity::unsafe, "clock", n, "has a clock that is ahead, and " + left,
                    clock_fix);
+      case no_vote_reason::flushed:
+        return add(severity::weak, "flushed", n, "has been flushed, and " + left,
+                   "wait; " + detail::advice_for(seen).text);
+      case no_vote_reason::evicted:
+        if (seen.no_vote_for == nanoseconds{0}) {
+          return add(severity::unsafe, "evicted", n,
+                     "can evict keys, but does not show evicted_keys in INFO, and " + lack,
+                     detail::advice_for(seen).text);
+        }
+        return add(severity::weak, "evicted", n, "has evicted keys, and " + left,
+                   "wait; " + detail::advice_for(seen).text);
     }
   }
 
@@ -510,17 +534,24 @@ class diagnosis {
 
 }  // namespace
 
-finding eviction_finding(const std::map<std::string, std::string>& info,
-                         const std::string& client) {
-  return {
-      severity::unsafe, "eviction", "",
-      "may drop locks when memory is short: maxmemory-policy is " + field(info, "maxmemory_policy"),
-      eviction_fix(client, number_in(field(info, "evicted_keys")) > 0)};
+finding eviction_finding(const std::map<std::string, std::string>& info, const std::string& client,
+                         bool is_guarded) {
+  std::string what =
+      fmt::format("{} when memory is short: maxmemory-policy is {}",
+                  is_guarded ? "stops granting new locks" : "may give a lock two holders",
+                  field(info, "maxmemory_policy"));
+  const std::int64_t limit = number_in(field(info, "maxmemory"));
+  if (limit > 0 && info.contains("used_memory")) {
+    what += fmt::format(", and it uses {} % of its maxmemory",
+                        100 * number_in(field(info, "used_memory")) / limit);
+  }
+  return {is_guarded ? severity::weak : severity::unsafe, "eviction", "", std::move(what),
+          eviction_fix(client, number_in(field(info, "evicted_keys")) > 0)};
 }
 
 finding restart_guard_finding(const std::string& node) {
   return {severity::unsafe, "restart_guard", node,
-          "has restart_guard=0: a restart or failover can give a lock two holders",
+          "has restart_guard=0: a restart, failover, flush or eviction can give a lock two holders",
           "remove it from the URI, unless a second holder would only waste work; see "
           "docs/your-redis.md"};
 }

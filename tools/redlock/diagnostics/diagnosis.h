@@ -83,9 +83,10 @@ struct findings_and_notes {
 // The finding for a node whose URI has restart_guard=0.
 [[nodiscard]] finding restart_guard_finding(const std::string& node);
 
-// The finding for a server whose INFO shows another maxmemory-policy than noeviction.
+// The finding for a server whose INFO shows another maxmemory-policy than noeviction. `is_guarded`
+// is true if clients would notice its evictions.
 [[nodiscard]] finding eviction_finding(const std::map<std::string, std::string>& info,
-                                       const std::string& client);
+                                       const std::string& client, bool is_guarded);
 
 // The finding for a server that cannot be asked. `announced`: how a witness has named it, or null.
 [[nodiscard]] finding connection_finding(const std::string& error, node_trouble cause,

@@ -25,7 +25,7 @@ struct replica_report {
 };
 
 // Throws std::runtime_error if the reply shows that it cannot be asked.
-std::optional<finding> judge_memory(const reply& info, const std::string& client) {
+std::optional<finding> judge_memory(const reply& info, const std::string& client, bool is_guarded) {
   if (info.is == reply::type::error) {
     if (!info.text.starts_with("NOPERM")) throw std::runtime_error(info.text);
     return finding{severity::unsafe, "rights", "", "denies INFO: " + info.text,
@@ -33,7 +33,7 @@ std::optional<finding> judge_memory(const reply& info, const std::string& client
   }
   const std::string policy = fields_of(info)["maxmemory_policy"];
   if (policy.empty() || policy == "noeviction") return {};
-  return eviction_finding(fields_of(info), client);
+  return eviction_finding(fields_of(info), client, is_guarded);
 }
 
 std::optional<finding> judge_sync(const reply& info, const std::string& client) {
@@ -54,8 +54,8 @@ replica_report ask_replica(const options& o, std::size_t entry, const server_add
                            const std::string& name) {
   const endpoint& e = o.nodes[entry];
   detail::node_connection to(o, entry, detail::server_role::master, at, name);
-  replica_report report{
-      judge_memory(to.ask({words{"INFO", "memory"}}).front(), cli_for_replica(e, at))};
+  replica_report report{judge_memory(to.ask({words{"INFO", "memory"}}).front(),
+                                     cli_for_replica(e, at), o.restart_guard && e.restart_guard)};
   if (e.topology == topology::sentinel && !report.fault) {
     report.fault =
         judge_sync(to.ask({words{"INFO", "replication"}}).front(), cli_for_replica(e, at));

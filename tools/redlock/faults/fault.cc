@@ -18,8 +18,9 @@ namespace redlock::tool {
 namespace {
 
 // In the order of fault_verb.
-constexpr std::array<std::string_view, 10> verb_names{
-    "kill", "start", "restart", "pause", "resume", "route", "delay", "cut", "disconnect", "heal"};
+constexpr std::array<std::string_view, 12> verb_names{"kill",   "start", "restart",    "pause",
+                                                      "resume", "flush", "evict",      "route",
+                                                      "delay",  "cut",   "disconnect", "heal"};
 
 std::string route_name(const std::string& word) {
   constexpr std::size_t length_max = 64;

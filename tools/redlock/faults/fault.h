@@ -16,12 +16,17 @@ enum class fault_verb : std::uint8_t {
   restart,
   pause,
   resume,
+  flush,
+  evict,
   route,
   delay,
   cut,
   disconnect,
   heal,
 };
+
+// How long `evict` lets a server be able to evict before it does, so that all clients know (D10).
+inline constexpr std::chrono::milliseconds eviction_notice{5500};
 
 struct fault {
   fault_verb verb = fault_verb::heal;

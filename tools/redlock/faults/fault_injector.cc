@@ -9,6 +9,8 @@
 #include <thread>
 
 #include "exit_code.h"
+#include "faults/key_loss.h"
+#include "output/text.h"
 #include "sandbox/loopback.h"
 
 namespace redlock::tool {
@@ -51,6 +53,10 @@ std::string fault_injector::apply(const fault& f) {
     case resume:
       for (const unsigned n : f.servers) server_at(n).signal(SIGCONT);
       break;
+    case flush:
+    case evict:
+      lose_keys(f);
+      break;
     case route:
       return make_route(f.routes.front());
     case delay:
@@ -69,6 +75,7 @@ sandbox_shape fault_injector::shape() {
   expect_standalone("random faults");
   for (unsigned n = 1; n <= servers_.size(); ++n) expect_own({n});
   return {static_cast<unsigned>(servers_.size()), restart_guard_of(*standalone_),
+          restart_guard_of({.is_guarded = true, .ttl_limit = standalone_->ttl_limit}),
           names_of(routes_)};
 }
 
@@ -84,7 +91,7 @@ void fault_injector::expect_standalone(const char* what) const {
   if (standalone_) return;
   throw failed(exit_code::usage,
                fmt::format("{} need standalone masters; with --sentinel or --cluster, use kill, "
-                           "start, restart, pause, resume or heal",
+                           "start, restart, pause, resume, flush, evict or heal",
                            what));
 }
 
@@ -129,6 +136,33 @@ void fault_injector::await(unsigned number, const char* goal,
                                                        number, goal, s.last_words()));
     }
     std::this_thread::sleep_for(std::chrono::milliseconds{2});
+  }
+}
+
+void fault_injector::lose_keys(const fault& f) {
+  unsigned n = 0;
+  const auto each_server = [&](const auto& act) {
+    for (const unsigned number : f.servers) act(server_at(n = number));
+  };
+  try {
+    each_server([&](server& s) {
+      s.notice_end();
+      s.disconnect();  // It may have restarted.
+      const bool serves = s.is_running() && !s.is_paused() && s.is_ready();
+      if (serves && s.ask({"ROLE"}).items.at(0).text == "master") return;
+      throw failed(exit_code::usage,
+                   fmt::format("server {} is not a master that is running and answers", n));
+    });
+    if (f.verb == fault_verb::flush) return each_server([](server& s) { s.ask({"FLUSHALL"}); });
+    std::map<unsigned, eviction> evictions;
+    each_server([&](server& s) { evictions.try_emplace(n, s); });
+    const auto known_at = std::chrono::steady_clock::now() + eviction_notice;
+    await(n, "evict", [&](server&) { return std::chrono::steady_clock::now() >= known_at; });
+    each_server([&](server&) { evictions.at(n).run(); });
+  } catch (const failed&) {
+    throw;
+  } catch (const std::runtime_error& why) {
+    throw failed(exit_code::unavailable, fmt::format("server {}: {}", n, printable(why.what())));
   }
 }
 

@@ -45,6 +45,7 @@ class fault_injector {
   void expect_own(const numbers& all);
   void start(const numbers& all);
   void await(unsigned number, const char* goal, const std::function<bool(server&)>& is_done);
+  void lose_keys(const fault& f);
   [[nodiscard]] std::string make_route(const std::string& name);
   void disturb_routes(const fault& f);
   void heal();

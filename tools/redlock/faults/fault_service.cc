@@ -1,5 +1,5 @@
 // A request is the text of a fault, or asks for the sandbox's shape. The reply to that has the
-// number of masters, the seconds of their guard, and the routes, separated by spaces.
+// number of masters, the seconds of their two guards, and the routes, separated by spaces.
 
 #include "faults/fault_service.h"
 
@@ -22,7 +22,8 @@ constexpr const char* shape_request = "shape";
 std::string answer_with(fault_injector& injector, const std::string& request) {
   if (request == shape_request) {
     const sandbox_shape s = injector.shape();
-    return fmt::format("{} {} {}", s.masters, s.guard.count(), fmt::join(s.routes, " "));
+    return fmt::format("{} {} {} {}", s.masters, s.guard.count(), s.loss_guard.count(),
+                       fmt::join(s.routes, " "));
   }
   try {
     return injector.apply(fault_in(request));
@@ -39,10 +40,12 @@ sandbox_shape shape_of_sandbox() {
   std::istringstream reply(ask_sandbox(shape_request));
   sandbox_shape s;
   unsigned guard_seconds = 0;
-  if (!(reply >> s.masters >> guard_seconds) || s.masters == 0) {
+  unsigned loss_guard_seconds = 0;
+  if (!(reply >> s.masters >> guard_seconds >> loss_guard_seconds) || s.masters == 0) {
     throw failed(exit_code::internal, "the sandbox's reply is malformed");
   }
   s.guard = std::chrono::seconds{guard_seconds};
+  s.loss_guard = std::chrono::seconds{loss_guard_seconds};
   for (std::string route; reply >> route;) s.routes.push_back(route);
   return s;
 }

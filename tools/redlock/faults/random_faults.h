@@ -16,7 +16,8 @@ namespace redlock::tool {
 // All that a schedule depends on, apart from its seed.
 struct sandbox_shape {
   unsigned masters = 0;
-  std::chrono::seconds guard{0};  // of a restarted master
+  std::chrono::seconds guard{0};       // of a restarted master
+  std::chrono::seconds loss_guard{0};  // after a flush or an eviction, also of a durable master
   std::vector<std::string> routes = {};
 };
 
