@@ -167,6 +167,7 @@ groups:
           action: >-
             Run `redlock nodes` to see the cause.
             restarted: check for a crash loop. promoted: check for repeated failovers.
+            flushed, evicted: give the locks a server of their own; see docs/your-redis.md.
             unverified: allow INFO. clock stepped: run chrony with maxslewrate 40000, and step a
             clock only while its server is stopped, as docs/procedures.md describes.
             `redlock doctor` shows which clock is wrong; it may be another master's.
@@ -175,13 +176,14 @@ groups:
         expr: >-
           count by (job, namespace, service, app, app_kubernetes_io_name, node, code)
           (label_replace(redlock_node_warning, "node", "$1", "exported_node", "(.+)"))
+          unless on (code) redlock_node_warning{code="eviction"}
         for: 1m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.node }} can give a lock two holders: {{ $labels.code }}"
           action: >-
-            Run `redlock doctor`. eviction: give the locks a server of their own, since noeviction
-            would make a full cache or queue fail. restart_guard: see docs/your-redis.md.
+            Run `redlock doctor`. stamp: allow the keys ~redlock-queue:*.
+            restart_guard: see docs/your-redis.md.
             unlisted_sentinels: list all Sentinels in the URI.
             clock_rate: set chrony's maxslewrate to 40000 on servers and clients.
             lost_keys: the client's log names the resource; look for a flush or a forced release.
@@ -228,7 +230,8 @@ groups:
           summary: "{{ $labels.node }} uses {{ $value | humanizePercentage }} of its memory"
           action: >-
             Free memory or raise maxmemory, and do not restart or flush it. With noeviction, a full
-            master refuses locks. With any other policy it can evict them, so move them off a cache.
+            master refuses locks. With any other policy it evicts, and grants none, so move them
+            off a cache.
 
       - alert: RedlockClockOffset
         expr: >-

@@ -10,7 +10,7 @@ PAGE = (ROOT / "docs/internals/safety.md").read_text()
 PROMISE = (ROOT / "docs/guarantees.md").read_text()
 
 # The row of each listed_event of the storm. The storm follows no procedures.
-STORM_ROWS = {"client": "1", "network": "2", "server": "3", "replacement": "4",
+STORM_ROWS = {"client": "1", "network": "2", "server": "3", "replacement": "4", "loss": "6",
               "failover": "Failovers", "migration": "Migrations"}
 
 
@@ -64,7 +64,7 @@ class Events(unittest.TestCase):
     def test_a_wrong_table_is_noticed(self) -> None:
         for right, wrong in (
             ("`die`, ", ""),
-            ("`die`", "`die`, `flush_all`"),
+            ("`die`", "`die`, `lose_key`"),
             (", `client forked`", ""),
             ("`slots moved`", "`slots moved`, `client forked`"),
             ("`test_the_gate_for_a_ttl_limit_names_a_long_lock`", "`test_nothing`"),
@@ -75,7 +75,7 @@ class Events(unittest.TestCase):
                 self.assertEqual(len(check(PAGE.replace(right, wrong, 1), PROMISE)), 1)
 
     def test_an_event_without_a_row_is_noticed(self) -> None:
-        longer = PROMISE.replace("5. Operators", "5. Clocks step.\n6. Operators", 1)
+        longer = PROMISE.replace("6. Servers evict", "6. Clocks step.\n7. Servers evict", 1)
         self.assertEqual(len(check(PAGE, longer)), 1)
 
 

@@ -34,7 +34,8 @@ class OnHosts(unittest.TestCase):
         self.scratch = Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.environment = os.environ | {"PATH": f"{self.scratch}:{os.environ['PATH']}"}
         for server in SERVERS:
-            server.order("FLUSHALL")
+            if locks := ask(server.port, "KEYS", "redlock:*").splitlines():
+                ask(server.port, "DEL", *locks)
 
     def lose_quorum(self) -> None:
         self.environment["REDLOCK_NODES"] = ",".join(f"unix:{self.scratch}/{n}" for n in "abc")

@@ -92,14 +92,14 @@ class OnASite(unittest.TestCase):
 class ASharedServer(OnASite):
     HOLD = "--ttl 1m --wait 30s job"  # It renews only after 20 s.
 
-    def test_a_flush_of_the_caches_database_spares_only_another_one(self) -> None:
+    def test_without_the_guard_a_flush_spares_only_the_locks_of_another_database(self) -> None:
         self.site.hold(self.HOLD)
         self.site.ask("FLUSHDB", database=0)
         self.assertFalse(self.is_free("job"))
         self.site.ask("FLUSHDB")
         self.assertTrue(self.is_free("job"))
 
-    def test_eviction_takes_our_lock_but_not_a_key_without_a_ttl(self) -> None:
+    def test_without_the_guard_eviction_frees_our_lock_but_not_a_key_without_a_ttl(self) -> None:
         self.site.ask("SET", "redis-py-lock", "token", "NX")
         self.site.hold(self.HOLD)
         self.site.ask("CONFIG", "SET", "maxmemory-policy", "volatile-ttl")
@@ -113,8 +113,22 @@ class ASharedServer(OnASite):
 
         found = self.site.findings()
         self.assertNotIn("CONFIG SET", found["eviction"]["fix"])
-        self.assertIn("may evict locks", found["memory"]["what"])
+        self.assertIn("no new locks while it evicts", found["memory"]["what"])
         self.assertIn("a server of their own", self.site.sh("redlock nodes")[1])
+
+    def test_by_default_a_flush_or_an_eviction_stops_new_locks(self) -> None:
+        for verb, reason in ("flush", "flushed"), ("evict", "evicted"):
+            with self.subTest(verb), run_sandbox(TOOL, "-n", "1") as (nodes, directory):
+                environment = os.environ | {"REDLOCK_NODES": nodes,
+                                            "REDLOCK_SANDBOX": str(directory)}
+                said = [subprocess.run([TOOL, *words.split()], env=environment, text=True,
+                                       capture_output=True)
+                        for words in ("acquire --ttl 1m job", f"fault {verb} 1", "acquire job",
+                                      "doctor")]
+                self.assertEqual([one.returncode for one in said], [0, 0, 69, 1], said)
+                self.assertRegex(said[2].stderr, f"another 6[5-7].* {reason}.* restart_guard=0")
+                self.assertRegex(said[3].stdout, f"weak .* {reason}.* another 6[5-7] s")
+                self.assertNotIn("maxmemory-policy", said[3].stdout)
 
     def test_without_the_guard_it_stays_a_warning_and_unsafe(self) -> None:
         self.assertRegex(self.site.sh("redlock run --wait 30s job -- sleep 1")[1],
@@ -127,7 +141,7 @@ class AHostedServer(OnASite):
         check, minutely = BLOCKS["A hosted server"]
         self.assertRegex(self.site.sh(check)[1], "(?s)run_id.*maxmemory_policy.*master_replid")
         self.site.hide("master_replid", "second_repl_offset", "maxmemory_policy")
-        self.assertRegex(self.site.sh(check)[1], r"\Arun_id:\w+\s*\Z")
+        self.assertRegex(self.site.sh(check)[1], r"\Arun_id:\w+\s*evicted_keys:0\s*\Z")
         self.assertEqual(self.site.sh("redlock run -q --wait 5s job -- true"), (0, ""))
 
         limited = "ttl_limit=10s"

@@ -36,9 +36,9 @@ def check_silencing(scratch: str) -> None:
     shutil.copy(RULES, scratch)
     subprocess.run(re.findall(r"(?m)^    (sed .*)", page), shell=True, cwd=scratch, check=True)
     series = [{"series": f'redlock_node_warning{{node="n1",code="{code}"}}', "values": "1x9"}
-              for code in ("restart_guard", "eviction")]
+              for code in ("restart_guard", "stamp")]
     firing = {"expr": 'count by (code) (ALERTS{alertstate="firing"})', "eval_time": "5m",
-              "exp_samples": [{"labels": '{code="eviction"}', "value": 1}]}
+              "exp_samples": [{"labels": '{code="stamp"}', "value": 1}]}
     test = {"interval": "1m", "input_series": series, "promql_expr_test": [firing]}
     Path(scratch, "silenced").write_text(json.dumps({"rule_files": [RULES.name], "tests": [test]}))
     subprocess.run(["promtool", "test", "rules", "silenced"], cwd=scratch, check=True)

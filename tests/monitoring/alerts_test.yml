@@ -101,16 +101,17 @@ tests:
           - {labels: '{alertname="RedlockRenewalsFail"}', value: 1}
           - {labels: '{alertname="RedlockRenewalSlackShrinks"}', value: 1}
 
-  # A node warning raises one alert for all instances, until it is gone.
+  # A node warning raises one alert for all instances, until it is gone. A server that can evict is safe.
   - interval: 10s
     input_series:
-      - {series: 'redlock_node_warning{job="app",instance="a",node="n1",code="eviction"}', values: '1x18 stale'}
-      - {series: 'redlock_node_warning{job="app",instance="b",node="n1",code="eviction"}', values: '1x18 stale'}
+      - {series: 'redlock_node_warning{job="app",instance="a",node="n1",code="stamp"}', values: '1x18 stale'}
+      - {series: 'redlock_node_warning{job="app",instance="b",node="n1",code="stamp"}', values: '1x18 stale'}
+      - {series: 'redlock_node_warning{job="app",instance="a",node="n1",code="eviction"}', values: '1x30'}
     promql_expr_test:
       - {expr: 'count(ALERTS{alertstate="firing"})', eval_time: 30s, exp_samples: []}
       - expr: count by (alertname, node, code) (ALERTS{alertstate="firing"})
         eval_time: 2m
-        exp_samples: [{labels: '{alertname="RedlockNodeUnsafe",node="n1",code="eviction"}', value: 1}]
+        exp_samples: [{labels: '{alertname="RedlockNodeUnsafe",node="n1",code="stamp"}', value: 1}]
       - {expr: 'count(ALERTS{alertstate="firing"})', eval_time: 4m, exp_samples: []}
 
   # A holder hangs for 20 minutes. In one job another instance waits, and in the other it is refused.

@@ -72,6 +72,7 @@ def test_its_re_entry_keeps_out_a_second_delivery_of_the_job(locks, rival):
 def test_its_periodic_job_runs_once_but_again_after_a_failure(locks, rival, name):
     def run_on(manager, write):
         code = example("release_after").replace("nightly/report", name) + "nightly_report()"
+        code = code.replace("wait=120", "wait=0.2")
         exec(code, {"locks": manager, "redlock_native": redlock_native, "print": write})
 
     reports = []
