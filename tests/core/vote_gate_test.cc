@@ -33,7 +33,7 @@ TEST_F(a_vote_gate, holds_every_yes_that_sets_or_extends_a_key) {
     EXPECT_TRUE(vote_gate<char>(true, false).must_hold(what, answer::yes));
     EXPECT_TRUE(vote_gate<char>(false, true).must_hold(what, answer::yes));
     EXPECT_FALSE(vote_gate<char>(false, false).must_hold(what, answer::yes));
-    EXPECT_FALSE(gate.must_hold(what, answer::refused));
+    EXPECT_EQ(gate.must_hold(what, answer::refused), what == verb::acquire);
   }
   EXPECT_FALSE(gate.must_hold(verb::release, answer::yes));
 }

@@ -204,6 +204,18 @@ TEST_F(a_running_server, gives_no_two_locks_if_it_is_flushed_between_a_vote_and_
   EXPECT_TRUE(failed_with(errc::no_quorum, lock_manager(client()).acquire("r")));
 }
 
+// Such a key is often a rival's vote that has failed its check, and then nobody holds the lock.
+TEST_F(a_running_server, reports_its_guard_and_no_holder_for_a_key_that_was_set_after_a_flush) {
+  options unguarded = client();
+  unguarded.restart_guard = false;
+  connected_manager rival(unguarded), plain(client()), reentrant(client());
+  server_.require({"FLUSHDB"});
+  const lease key = must(rival.acquire("key", unrenewed));
+  const lease hash = must(rival.acquire("hash", {.owner = "a"}));
+  EXPECT_TRUE(failed_with(errc::no_quorum, plain.acquire("key")));
+  EXPECT_TRUE(failed_with(errc::no_quorum, reentrant.acquire("hash", {.owner = "b"})));
+}
+
 TEST_F(a_running_server, is_guarded_by_each_client_for_its_own_longest_ttl) {
   const short_ttls limit(500ms);
   options slow = client();
@@ -388,7 +400,8 @@ TEST_F(a_running_server, names_the_cause_and_the_choices_in_the_error) {
   evict();
   ASSERT_TRUE(eventually([&] { return locks.nodes()[0].no_vote == no_vote_reason::evicted; }));
   said = must_fail(errc::no_quorum, locks.acquire("r")).message();
-  for (const char* part : {"evicted", "the locks a server of their own", "restart_guard=0"})
+  for (const char* part :
+       {"evicted", "pause again", "the locks a server of their own", "restart_guard=0"})
     EXPECT_TRUE(has_text(said, part));
 }
 

@@ -5,23 +5,26 @@
 #include "protocol/errors.h"
 
 namespace redlock::client {
-namespace {
 
 // Returns the callback through which the gate delivers held votes. `fault` is the error text for
 // any result but yes and guarded.
-auto to_sender(const stamp_checker& stamps, std::string_view fault, core::time_point now) noexcept {
-  return
-      [&stamps, fault, now, r = protocol::node_reply{}](const auto& vote, answer verdict) mutable {
-        r.answer = verdict;
-        r.fence = vote.fence;
-        r.text = verdict == answer::yes || verdict == answer::guarded ? std::string_view() : fault;
-        r.may_have_forgotten = false;
-        if (verdict == answer::yes) stamps.judge(vote.voter, vote.command, r);
-        vote.from->on_result(vote.command, r, now);
-      };
+auto vote_checker::to_sender(std::string_view fault, core::time_point now) noexcept {
+  return [this, fault, now, r = protocol::node_reply{}](const vote& held, answer verdict) mutable {
+    if (held.is_refusal) return deliver_refusal(held, now);
+    r.answer = verdict;
+    r.fence = held.fence;
+    r.text = verdict == answer::yes || verdict == answer::guarded ? std::string_view() : fault;
+    r.may_have_forgotten = false;
+    if (verdict == answer::yes) stamps_.judge(held.voter, held.command, r);
+    held.from->on_result(held.command, r, now);
+  };
 }
 
-}  // namespace
+// A guard that the check has found has already voided this voter's part in the round.
+void vote_checker::deliver_refusal(const vote& held, core::time_point now) noexcept {
+  refusals_.pop().with_reply(
+      [&](const protocol::node_reply& r) { held.from->on_result(held.command, r, now); });
+}
 
 void vote_checker::write_marker(core::voter_id v, std::uint64_t epoch, core::milliseconds wait) {
   writes_[v].clear();
@@ -91,20 +94,20 @@ void vote_checker::on_clock(const redisReply& reply, core::time_point sent,
     };
     const bool has_stepped = listener_.on_clock(sample, now);
     stamps_.end_check(sample, now);
-    gate_.on_clock(has_stepped, is_valid, to_sender(stamps_, "its marker could not be read", now));
+    gate_.on_clock(has_stepped, is_valid, to_sender("its marker could not be read", now));
   } else if (reply.type != REDIS_REPLY_ERROR || protocol::is_denied(reply)) {
     listener_.fail(protocol::error_from_reply("TIME", reply), now);
   } else {
     listener_.on_clock({}, now);
     stamps_.end_check({}, now);
-    gate_.on_clock_error(to_sender(stamps_, protocol::text_of(reply), now));
+    gate_.on_clock_error(to_sender(protocol::text_of(reply), now));
   }
 }
 
 void vote_checker::on_disconnected(std::string_view why, core::time_point now) noexcept {
   fenced_sent_ = {};
   stamps_.on_disconnected();
-  gate_.on_disconnected(to_sender(stamps_, why, now));
+  gate_.on_disconnected(to_sender(why, now));
 }
 
 }  // namespace redlock::client

@@ -12,6 +12,7 @@
 
 #include "client/topology/stamp_checker.h"
 #include "core/safety/vote_gate.h"
+#include "protocol/stored_refusal.h"
 
 namespace redlock::client {
 
@@ -49,20 +50,25 @@ class vote_checker final : private query {
   }
   void on_script_reply(const request& to, const protocol::node_reply& r, core::time_point now) {
     if (!gate_.must_hold(to.command.what, r.answer)) return to.from->on_result(to.command, r, now);
-    gate_.hold(to.voter, {to.from, to.command, r.fence, to.voter});
+    const bool is_refusal = r.answer != answer::yes;
+    if (is_refusal) refusals_.push(protocol::stored_refusal(r));
+    gate_.hold(to.voter, {to.from, to.command, r.fence, to.voter, is_refusal});
   }
   void on_disconnected(std::string_view why, core::time_point now) noexcept;
 
  private:
   enum step : std::uint8_t { clock_read, fenced_clock_read, marker_read, marker_write };
-  // A yes that gate_ holds back until the server's clock, marker and stamp have been checked.
+  // A vote that gate_ holds back until the server's clock, marker and stamp have been checked.
   struct vote {
     sender* from = nullptr;
     core::command command;
     std::uint64_t fence = 0;
     core::voter_id voter = 0;
+    bool is_refusal = false;  // True if the reply is in refusals_.
   };
 
+  [[nodiscard]] auto to_sender(std::string_view fault, core::time_point now) noexcept;
+  void deliver_refusal(const vote& held, core::time_point now) noexcept;
   void send_write(core::voter_id v);
   void write(const request& r, core::time_point now) noexcept override;
   void on_reply(const request& r, const redisReply& reply, core::time_point sent,
@@ -77,6 +83,7 @@ class vote_checker final : private query {
   // For each voter: the encoded command that is queued to write its marker.
   std::vector<std::string> writes_;
   core::vote_gate<vote> gate_;
+  util::ring<protocol::stored_refusal> refusals_;
   bool has_fenced_write_ = false;             // True if no TIME has followed a fenced command yet.
   util::ring<core::time_point> fenced_sent_;  // When each pending fenced_clock_read was written.
 };

@@ -1,4 +1,4 @@
-// vote_gate: holds back the yes votes on one connection until a later check shows that they count.
+// vote_gate: holds back the votes on one connection until a later check shows that they count.
 // A check reads the marker of each voter that has voted (V5), and then the server's clock (D4).
 
 #ifndef REDLOCK_LIB_CORE_SAFETY_VOTE_GATE_H
@@ -52,8 +52,10 @@ class vote_gate {
   // ---- Called as replies arrive ----
 
   // True if this reply must wait for the next on_clock(), which decides whether its vote counts.
+  // A refused acquire waits too. If the check finds a guard, the key may be a rival's vote that
+  // does not count either, and so shows no holder.
   [[nodiscard]] bool must_hold(verb what, answer a) const noexcept {
-    return a == answer::yes && is_gated(what);
+    return (a == answer::yes || (a == answer::refused && what == verb::acquire)) && is_gated(what);
   }
   void hold(voter_id v, const Vote& vote) { held_.push({vote, v}); }
   // Stores a marker for the next on_clock(). `value` is empty if the marker is missing or
@@ -111,7 +113,7 @@ class vote_gate {
   std::bitset<voters_max> is_due_;  // The same voters, as a set.
   // The markers that were read since the last TIME.
   std::vector<std::pair<voter_id, std::optional<marker>>> markers_;
-  // The yes votes that wait for a check, oldest first.
+  // The votes that wait for a check, oldest first.
   util::ring<std::pair<Vote, voter_id>> held_;
 };
 

@@ -106,6 +106,16 @@ TEST_P(eviction, that_goes_on_stops_new_locks_until_a_guard_after_its_end_but_no
   EXPECT_TRUE(held->held());
 }
 
+TEST_P(eviction, is_reported_in_place_of_a_key_that_may_be_a_discounted_vote) {
+  start_with(evicting_memory);
+  result<lease> held = locks_->acquire(lock_keys[0], {.ttl = 1s});
+  ASSERT_TRUE(held);
+  static_cast<void>(held->detach());
+  EXPECT_TRUE(mentions(try_lock(), "held"));
+  ++evicted_;
+  EXPECT_TRUE(mentions(try_lock(), "no vote: evicted"));
+}
+
 TEST_P(eviction, is_noticed_at_once_if_the_policy_is_hidden) {
   start_with("");
   EXPECT_EQ(try_lock(), "granted");
