@@ -113,7 +113,7 @@ class ASharedServer(OnASite):
 
         found = self.site.findings()
         self.assertNotIn("CONFIG SET", found["eviction"]["fix"])
-        self.assertIn("no new locks while it evicts", found["memory"]["what"])
+        self.assertIn("evicts keys when that is full", found["memory"]["what"])
         self.assertIn("a server of their own", self.site.sh("redlock nodes")[1])
 
     def test_by_default_a_flush_or_an_eviction_stops_new_locks(self) -> None:

@@ -45,7 +45,7 @@ TEST(the_headroom, of_an_evicting_server_is_not_said_to_end_in_refusals) {
   };
   EXPECT_TRUE(said("noeviction").ends_with("grants no locks when that is full"));
   for (const char* policy : {"allkeys-lru", "volatile-ttl", ""}) {
-    EXPECT_TRUE(said(policy).ends_with("grants no new locks while it evicts")) << policy;
+    EXPECT_TRUE(said(policy).ends_with("evicts keys when that is full")) << policy;
   }
 }
 

@@ -40,7 +40,7 @@ void check_memory(const node_report& n, std::vector<finding>& found) {
       n.info.contains("maxmemory_policy") ? n.info.at("maxmemory_policy") : "";
   if (m.has_maxmemory && policy != "noeviction") {
     found.push_back(
-        {severity::weak, "memory", n.node, uses + ", and grants no new locks while it evicts",
+        {severity::weak, "memory", n.node, uses + ", and evicts keys when that is full",
          "give the locks a server of their own, or raise maxmemory; see docs/your-redis.md"});
     return;
   }
