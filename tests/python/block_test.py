@@ -2,10 +2,8 @@
 
 import asyncio
 import contextlib
-import functools
 import gc
 import inspect
-import threading
 import time
 import unittest.mock
 import weakref
@@ -13,7 +11,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 import redlock_native as r
-from entries import WAYS, Service, Wrapper, in_generator, plain_with
+from entries import WAYS, in_generator, plain_with
 from rig import PATIENCE, PATIENT, is_free, is_refused, run, sandbox
 from support.live import ask, wait_until
 
@@ -76,10 +74,7 @@ class TestEachWayToEnter:
             with pytest.raises(r.LockLost):
                 lease.renew()
             successor, leave_successor = await enter(lock)
-            if raised in (SystemExit, KeyboardInterrupt) and enter.__name__ == "methods_in_a_pool":
-                assert await where(leave, None) is r.LockLost  # they would stop the loop
-            else:
-                assert await where(leave, error and error()) is raised
+            assert await where(leave, error and error()) is raised
             assert successor.held and is_refused(rival.lock(name, wait=0))
             assert await raised_by(leave_successor, None) is None and is_free(rival, name)
 
@@ -122,212 +117,109 @@ class TestEachWayToEnter:
         asyncio.run(main())
 
 
-class TestExitByHand:
-    @pytest.fixture
-    def lock(self, locks, name):
-        return locks.lock(name, ttl=60, permits=8)
+class TestCallsByHand:
+    ADVICE = r"lock\.acquire\(\).*lease\.release\(\)"
 
-    @staticmethod
-    def hold(lock):
-        """Nothing tells two of these apart."""
-        return lock.__enter__(), lambda: lock.__exit__(None, None, None)
-
-    def test_an_ambiguous_one_raises_until_a_lease_is_released(self, lock):
-        (first, leave_first), (second, leave_second) = self.hold(lock), self.hold(lock)
-        with pytest.raises(RuntimeError, match="cannot tell which of 2"):
-            leave_first()
-        assert first.held and second.held
-        first.release()
-        leave_second()
-        assert not second.held
-
-    def test_repeating_an_ambiguous_one_never_ends_the_next_holder(self, locks, name):
+    def test_an_entry_raises_and_takes_nothing(self, locks, name):
         lock = locks.lock(name, ttl=60)
-        first, leave_first = self.hold(lock)
-        first.release()
-        second, _ = self.hold(lock)
-        for _ in range(2):
-            with pytest.raises(RuntimeError, match="cannot tell"):
-                leave_first()
-        assert second.held
+        assert hasattr(lock, "__exit__") and hasattr(r.Lock, "__aexit__")
+        for enter in (lock.__enter__, lambda: r.Lock.__enter__(lock),
+                      lambda: asyncio.run(lock.__aenter__())):
+            with pytest.raises(RuntimeError, match=self.ADVICE):
+                enter()
+        assert locks.inspect(name) == []
 
-    def test_a_method_with_a_key_is_ambiguous_too(self, lock):
-        class Registry(Service):
-            def stop(self, key):
-                self.lock.__exit__(None, None, None)
+    def test_an_exit_raises_releases_nothing_and_pairs_with_no_later_entry(self, locks, name):
+        async def leave_async():
+            await lock.__aexit__(None, None, None)
 
-        leases = [(registry := Registry(lock)).start(), registry.start()]
-        with pytest.raises(RuntimeError, match="cannot tell"):
-            registry.stop(0)
-        assert all(leases)
-
-    def test_a_helper_that_looks_methods_up_pairs_no_strangers(self, lock):
-        def find(name):
-            return getattr(lock, name)
-
-        def hold():
-            return find("__enter__")(), find("__exit__")
-
-        blocks = [hold() for _ in range(3)]
-        with contextlib.suppress(RuntimeError):
-            blocks[0][1](None, None, None)
-        assert blocks[1][0].held and blocks[2][0].held
-
-    def test_a_mock_may_pass_the_calls_on(self, lock):
-        spy = unittest.mock.MagicMock()
-        spy.__enter__.side_effect, spy.__exit__.side_effect = lock.__enter__, lock.__exit__
-        with spy as lease:
+        lock, kept = locks.lock(name, ttl=60, permits=2), []
+        with lock as lease:
+            for leave in (lambda: lock.__exit__(None, None, None), lambda: lock.__exit__(),
+                          lambda: r.Lock.__exit__(lock), lambda: asyncio.run(leave_async()),
+                          lambda: contextlib.ExitStack().push(lock).__exit__(), lock.__enter__):
+                with pytest.raises(RuntimeError, match=self.ADVICE) as refusal:
+                    leave()
+                kept.append(refusal)
             assert lease.held
         assert not lease.held
 
-    def test_a_functions_argument_need_not_be_a_wrapper(self, lock):
-        lease = (lambda _: lock.__enter__())(first := threading.Event())
-        (lambda _: lock.__exit__(None, None, None))(type(first)())
-        assert not lease.held
-
-    @pytest.mark.parametrize("method", ["__enter__", "__exit__"])
-    def test_a_subclass_may_replace_one_method(self, lock, method):
-        def timed(self, *how):
-            return original(self, *how)
-
-        original = getattr(r.Lock, method)
-        lock.__class__ = type("Timed", (r.Lock,), {method: timed})
-        with lock as outer:
-            with lock as inner:
-                pass
-            assert (outer.held, inner.held) == (True, False)
-        assert not outer.held
-
-    def test_the_only_one_may_come_from_any_thread(self, lock):
-        lease, leave = self.hold(lock)
-        with lock as own, ThreadPoolExecutor() as pool:
-            pool.submit(leave).result()
-            assert (lease.held, own.held) == (False, True)
-
-    @pytest.mark.parametrize("shared", ["functions", "wrapper", "methods", "reversed methods"])
-    def test_each_thread_ends_its_own(self, lock, shared):
-        if shared == "functions":
-            enter, leave = (lambda: lock.__enter__()), (lambda *how: lock.__exit__(*how))
-        elif shared == "wrapper":
-            enter, leave = (wrapper := Wrapper(lock)).__enter__, wrapper.__exit__
-        elif shared == "methods":
-            enter, leave = lock.__enter__, lock.__exit__
-        else:
-            leave, enter = lock.__exit__, lock.__enter__
-        with contextlib.ExitStack() as stack:
-            threads = [stack.enter_context(ThreadPoolExecutor(1)) for _ in range(3)]
-            leases = [thread.submit(enter).result() for thread in threads]
-            for i, held in ((1, [1, 0, 1]), (0, [0, 0, 1]), (2, [0, 0, 0])):
-                threads[i].submit(leave, None, None, None).result()
-                assert [lease.held for lease in leases] == held
-
-    @pytest.mark.parametrize("form", ["plain", "aliases", "decorated", "delegating"])
-    def test_nested_ones_end_the_innermost(self, lock, form):
-        def traced(method):
-            return functools.wraps(method)(lambda *arguments: method(*arguments))
-
-        class Recursive(Wrapper):
-            def acquire(self):
-                return self.__enter__() if form == "delegating" else self.lock.__enter__()
-
-            def release(self, *how):
-                (self.__exit__ if form == "delegating" else self.lock.__exit__)(None, None, None)
-
-            if form == "aliases":
-                __enter__, __exit__ = acquire, release
-            elif form == "decorated":
-                __enter__, __exit__ = traced(Wrapper.__enter__), traced(Wrapper.__exit__)
-
-        def enter_twice(enter):
-            return enter(), enter()
-
-        shared, service, stack = Recursive(lock), Service(lock), contextlib.ExitStack()
-        outer, inner = lock.__enter__(), lock.__enter__()
-        lock.__exit__(None, None, None)
-        assert (outer.held, inner.held) == (True, False)
-        with shared as first:
-            with shared as second:
-                pass
-            assert (first.held, second.held) == (True, False)
-        first, second = shared.acquire(), shared.acquire()
-        shared.release()
-        assert (first.held, second.held) == (True, False)
-        shared.release()
-        third, fourth = enter_twice(service.start)
-        service.stop()
-        assert (third.held, fourth.held) == (True, False)
-        leases = enter_twice(lambda: stack.enter_context(shared))
-        stack.close()
-        assert not any(leases) and not first.held and outer.held
-
-    def test_a_block_can_be_left_for_a_while(self, lock):
-        @contextlib.contextmanager
-        def unlocked():
-            lock.__exit__(None, None, None)
-            yield
-            leases.append(lock.__enter__())
-
-        with lock as first:
-            leases = [first]
-            for _ in range(3):
-                with unlocked():
-                    assert not any(leases)
-            assert leases[-1].held
-        assert not any(leases)
-
-    def test_one_without_an_entry_releases_nothing(self, lock):
-        def assert_refused(leave, *how):
-            with pytest.raises(RuntimeError, match="no entry"):
-                leave(*how)
-
-        stopped, running = Service(lock), Service(lock)
-        stopped.start()
-        stopped.stop()
-        with lock as lease, ThreadPoolExecutor() as pool:
-            pool.submit(assert_refused, lock.__exit__, None, None, None).result()
-            assert_refused(Wrapper(lock).__exit__, None, None, None)
-            theirs = running.start()
-            assert_refused(stopped.stop)
-            assert_refused(Service(lock).stop)
-            assert lease.held and theirs.held
-
-    @pytest.mark.parametrize("shares_a_wrapper", [False, True])
-    def test_one_after_a_failed_entry_releases_nothing(self, locks, name, shares_a_wrapper):
-        def careless():
-            with pytest.raises(r.HeldByOther):
-                enter()
-            leave()
-
-        service = Service(lock := locks.lock(name, wait=0))
-        enter, leave = (lambda: lock.__enter__()), (lambda: lock.__exit__(None, None, None))
-        if shares_a_wrapper:
-            enter, leave = service.start, service.stop
-        lease = enter()
+    def test_an_exit_ends_one_block_only(self, locks, name):
+        lock = locks.lock(name, ttl=60)
+        leave = lock.__exit__
         with ThreadPoolExecutor() as pool:
-            assert isinstance(pool.submit(careless).exception(), RuntimeError) and lease.held
+            assert isinstance(pool.submit(lock.__enter__).exception(), RuntimeError)
+        first = lock.__enter__()
+        leave(None, None, None)
+        with lock as second:
+            with pytest.raises(RuntimeError):
+                leave(None, None, None)
+            assert (first.held, second.held) == (False, True)
 
-    @pytest.mark.parametrize("how", [(), (None,)])
-    def test_missing_arguments_count_as_none(self, lock, how):
-        lease = lock.__enter__()
-        lock.__exit__(*how)
+    def test_a_subclass_may_work_and_await_before_it_enters(self, locks, name):
+        class Timed(r.Lock):
+            def __enter__(self):
+                with locks.lock(name + "/other"):
+                    return super().__enter__()
+
+            async def __aenter__(self):
+                await asyncio.sleep(0.01)
+                return await super().__aenter__()
+
+        async def work(turns):
+            async with lock as lease:
+                for _ in range(turns):
+                    await asyncio.sleep(0)
+                assert lease.held
+            assert not lease.held
+
+        async def main():
+            await asyncio.gather(*map(work, range(100)))
+
+        (lock := locks.lock(name, shared=True)).__class__ = Timed
+        with lock as lease:
+            asyncio.run(main())
+            assert lease.held
         assert not lease.held
-        with pytest.raises(TypeError, match="lock"):
-            type(lock).__exit__()
 
 
-class Silent(Wrapper):
-    async def __aexit__(self, *_):
-        await self.lock.__aexit__(None, None, None)
+class TestMock:
+    @pytest.mark.parametrize("autospec", [None, True])
+    def test_it_replaces_the_methods_and_restores_them(self, locks, name, autospec):
+        async def enter_async():
+            async with lock as lease:
+                return lease
+
+        def patch(method):
+            patcher = unittest.mock.patch.object(r.Lock, method, autospec=autospec)
+            return stack.enter_context(patcher)
+
+        lock = locks.lock(name, ttl=60)
+        with contextlib.ExitStack() as stack:
+            enter, leave, enter_a, leave_a = map(
+                patch, ["__enter__", "__exit__", "__aenter__", "__aexit__"])
+            with lock as lease:
+                assert lease is enter.return_value
+            assert asyncio.run(enter_async()) is enter_a.return_value
+            leave.assert_called_once()
+            leave_a.assert_awaited_once()
+        with lock as lease:
+            assert lease.held
+        assert not lease.held and not asyncio.run(enter_async()).held
+
+    def test_a_whole_lock_can_be_specified(self):
+        fake = unittest.mock.create_autospec(r.Lock, instance=True)
+        with fake as lease:
+            assert lease is fake.__enter__.return_value
+        assert inspect.iscoroutinefunction(r.Lock.__aenter__)
 
 
 class TestNothingIsKeptAlive:
     @pytest.mark.parametrize("closes", [True, False])
-    @pytest.mark.parametrize("wrap", [lambda lock: lock, Wrapper, Silent],
-                             ids=["direct", "wrapped", "passing no error"])
     @pytest.mark.filterwarnings("ignore:unclosed")
-    def test_the_tasks_of_an_abandoned_loop(self, locks, rival, name, closes, wrap):
+    def test_the_tasks_of_an_abandoned_loop(self, locks, rival, name, closes):
         async def hold(inside):
-            async with wrap(lock):
+            async with lock:
                 await inside.wait()
                 await asyncio.sleep(3600)
 
@@ -360,20 +252,6 @@ class TestNothingIsKeptAlive:
 
         lock = locks.lock(name, ttl=60)
         asyncio.run(main())
-
-    def test_the_variables_of_a_function_that_enters_by_hand(self, locks, name):
-        def enter(lock):
-            value, other = threading.Event(), threading.Event()
-            gone.extend(map(weakref.ref, (value, other)))
-            lease = lock.__enter__()
-            del value
-            assert gone[0]() is None
-            return lease
-
-        gone = []
-        lease = enter(lock := locks.lock(name))
-        assert gone[1]() is None and lease.held
-        lock.__exit__(None, None, None)
 
 
 class TestCancelledAtTheMargin:
@@ -478,15 +356,10 @@ class TestCancelledAtTheMargin:
         wait_until(lambda: servers.keys(name) == 2, "its last key is released", 20)
 
 
-@pytest.mark.parametrize("by_hand", [False, True])
-def test_unittest_awaits_the_exit(locks, name, by_hand):
+def test_unittest_awaits_the_exit(locks, name):
     class Case(unittest.IsolatedAsyncioTestCase):
         async def runTest(self):
-            if by_hand:
-                await lock.__aenter__()
-                self.addAsyncCleanup(lock.__aexit__, None, None, None)
-            else:
-                await self.enterAsyncContext(lock)
+            await self.enterAsyncContext(lock)
             locks.close()
 
     lock = locks.lock(name)
@@ -494,16 +367,16 @@ def test_unittest_awaits_the_exit(locks, name, by_hand):
     assert "LockLost" in report
 
 
-def test_many_threads_share_one_lock_in_all_ways(locks, name):
-    def work(i):
+def test_many_threads_share_one_lock(locks, name):
+    def work(_):
         for _ in range(30):
-            lease, leave = in_generator((lock, Wrapper(lock), shared)[i % 3])
+            lease, leave = in_generator(lock)
             with contextlib.ExitStack() as stack:
                 inner = stack.enter_context(lock)
                 leave(None)
                 assert (lease.held, inner.held) == (False, True)
             assert not inner.held
 
-    shared = Wrapper(lock := locks.lock(name, shared=True))
+    lock = locks.lock(name, shared=True)
     with ThreadPoolExecutor(9) as pool:
         list(pool.map(work, range(9)))

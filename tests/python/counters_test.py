@@ -42,7 +42,7 @@ ENDS = {
     "release_after": ("lock.acquire().release_after(1)", {"granted": 1}),
     "block": ("use(3)", {"granted": 3}),
     "block that raises": ("with contextlib.suppress(KeyError), lock: {}[0]", {"granted": 1}),
-    "exit by hand": ("lock.__enter__(); lock.__exit__(None, None, None)", {"granted": 1}),
+    "the lock's release": ("lock.acquire(); lock.release()", {"granted": 1}),
     "decorator": ("lock(int)()", {"granted": 1}),
     "mutex": ("with mutex: pass", {"granted": 1}),
     "election": ("with locks.election(NAME): pass", {"granted": 1}),
@@ -50,7 +50,7 @@ ENDS = {
         with locks.lock([NAME, NAME + "2"]), locks.lock(NAME + "3", owner="me"):
             locks.lock(NAME + "3", owner="me").acquire().release()
     """, {"granted": 3}),
-    "dropped lease": ("lock.acquire()", {"granted": 1}),
+    "dropped lease": ("in_threads(lock.acquire)", {"granted": 1}),
     "orphaned mutex": ("in_threads(mutex.acquire)", {"granted": 1}),
     "refusal": ("locks.mutex(NAME + '/busy').acquire(False)", {"held_by_other": 1}),
     "bad argument": ("""
@@ -233,6 +233,28 @@ def test_a_child_can_write_although_a_thread_was_writing_at_the_fork(counts):
             os._exit(0)
         assert os.wait()[1] == 0
     """)["invalid_argument"] == 1
+
+
+def test_a_child_can_write_although_a_thread_was_writing_another_counter(counts):
+    assert counts("""
+        own, writing = prometheus_client.Counter("own", "The program's."), threading.Event()
+        write = prometheus_client.mmap_dict.MmapedDict.write_value
+
+        def write_for_ever(file, key, *rest):
+            if "own_total" in key:
+                writing.set()
+                time.sleep(600)
+            write(file, key, *rest)
+
+        prometheus_client.mmap_dict.MmapedDict.write_value = write_for_ever
+        threading.Thread(target=own.inc).start()
+        writing.wait()
+        if os.fork() == 0:
+            signal.alarm(30)
+            use()
+            os._exit(0)
+        assert os.wait()[1] == 0
+    """) == {"granted": 1}
 
 
 def test_a_handler_may_release_while_its_thread_writes_another_counter(counts):

@@ -4,10 +4,7 @@ A way is a coroutine function of a lock. It returns the lease, and a function th
 with an exception or None. The latter may return an awaitable.
 """
 
-import asyncio
 import contextlib
-import dataclasses
-import functools
 import unittest
 
 WAYS = {}
@@ -50,41 +47,6 @@ async def in_async_generator(manager):
     return await anext(running := body()), leave
 
 
-class Wrapper:
-    def __init__(self, lock):
-        self.lock = lock
-
-    def __enter__(self):
-        return self.lock.__enter__()
-
-    def __exit__(self, *how):
-        return self.lock.__exit__(*how)
-
-    async def __aenter__(self):
-        return await self.lock.__aenter__()
-
-    async def __aexit__(self, *how):
-        return await self.lock.__aexit__(*how)
-
-
-@dataclasses.dataclass(slots=True)
-class Service:
-    """All are equal, and none can be hashed or referred to weakly."""
-
-    lock: object
-
-    def start(self):
-        return self.lock.__enter__()
-
-    def stop(self, error=None):
-        self.lock.__exit__(*thrown(error))
-
-
-@functools.cache
-def one_wrapper(lock):
-    return Wrapper(lock)
-
-
 class Cleanups(unittest.IsolatedAsyncioTestCase):
     def addCleanup(self, function, *arguments):
         self.leave = lambda error: function(*arguments[:-3], *thrown(error))
@@ -125,62 +87,6 @@ async def unittest_async_context(lock):
 
 
 @way(is_finalized=True)
-async def wrapper(lock):
-    return in_generator(Wrapper(lock))
-
-
-@way(is_async=True, is_finalized=True)
-async def async_wrapper(lock):
-    return await in_async_generator(Wrapper(lock))
-
-
-@way(is_finalized=True)
-async def shared_wrapper(lock):
-    return in_generator(one_wrapper(lock))
-
-
-@way(is_finalized=True)
-async def wrapper_with_helpers(lock):
-    def call(name, *how):
-        return getattr(lock, name)(*how)
-
-    class Indirect:
-        def __enter__(self):
-            return call("__enter__")
-
-        def __exit__(self, *how):
-            return call("__exit__", *how)
-
-    return in_generator(Indirect())
-
-
-@way(is_async=True, is_finalized=True)
-async def async_wrapper_with_helpers(lock):
-    async def call(name, *how):
-        return await getattr(lock, name)(*how)
-
-    class Indirect:
-        async def __aenter__(self):
-            return await call("__aenter__")
-
-        async def __aexit__(self, *how):
-            return await call("__aexit__", *how)
-
-    return await in_async_generator(Indirect())
-
-
-@way(is_finalized=True)
-async def wrapper_that_drops_its_stack(lock):
-    class Careful(Wrapper):
-        def __enter__(self):
-            with contextlib.ExitStack() as stack:
-                return stack.enter_context(self.lock), stack.pop_all()
-
-    (lease, _), leave = in_generator(Careful(lock))
-    return lease, leave
-
-
-@way(is_finalized=True)
 async def proxy_of_descriptors(lock):
     class Forward:
         def __set_name__(self, _, name):
@@ -195,49 +101,7 @@ async def proxy_of_descriptors(lock):
     return in_generator(Proxy())
 
 
-@way(is_finalized=True)
-async def context_manager_by_hand(lock):
-    @contextlib.contextmanager
-    def hold():
-        lease = lock.__enter__()
-        try:
-            yield lease
-        except BaseException as error:
-            lock.__exit__(*thrown(error))
-            raise
-        lock.__exit__(None, None, None)
-
-    return in_generator(hold())
-
-
-@way()
-async def start_and_stop(lock):
-    return (service := Service(lock)).start(), service.stop
-
-
 @way()
 async def stored_methods(lock):
-    def store():
-        return lock.__enter__, lock.__exit__
-
-    enter, leave = store()
+    enter, leave = lock.__enter__, lock.__exit__
     return enter(), lambda error: leave(*thrown(error))
-
-
-@way()
-async def pushed_exit(lock):
-    lease, stack = lock.__enter__(), contextlib.ExitStack()
-    stack.push(lock)
-    return lease, lambda error: stack.__exit__(*thrown(error))
-
-
-@way()
-async def methods_in_a_pool(lock):
-    class Offloading(Wrapper):
-        async def start(self):
-            return await asyncio.to_thread(self.lock.__enter__)
-
-        async def stop(self, error):
-            await asyncio.to_thread(self.lock.__exit__, *thrown(error))
-
-    return await (service := Offloading(lock)).start(), service.stop

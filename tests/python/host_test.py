@@ -30,7 +30,7 @@ class TestTheThread:
             import ctypes, logging
             class Handler(logging.Handler):
                 def emit(self, record):
-                    if "dropped" in record.getMessage():
+                    if "without release" in record.getMessage():
                         os._exit(0)
             locks = r.LockManager()
             locks.lock(NAME).acquire().release()
@@ -39,7 +39,7 @@ class TestTheThread:
             if (child := ctypes.PyDLL(None).fork()) == 0:
                 if gevent := sys.modules.get("gevent"):
                     gevent.reinit()  # as its hosts do
-                locks.lock(NAME).acquire()
+                threading.Thread(target=locks.lock(NAME).acquire).start()
                 time.sleep(60)
                 os._exit(1)
             assert os.waitpid(child, 0)[1] == 0
@@ -126,13 +126,15 @@ class TestASubinterpreter:
     USE = """
         import asyncio, ctypes, redlock_native as r
         locks = r.LockManager()
+        async def drop():
+            await locks.lock(NAME).acquire_async()
         with locks.lock(NAME), locks.mutex(NAME + "mutex"):
             assert asyncio.run(locks.inspect_async(NAME))
         try:
             with locks.lock(NAME) as lease:
                 lease.renew(5)
         except ValueError:
-            locks.lock(NAME).acquire()
+            asyncio.run(drop())
         leaked = locks.lock(NAME + "leaked", ttl=60).acquire()
         ctypes.pythonapi.Py_IncRef(ctypes.py_object(leaked))
         """
@@ -149,10 +151,10 @@ class TestASubinterpreter:
                 exec({enter!r})
                 locks.lock(NAME + "leaked", wait=20).acquire().release()
             assert lease.held
-            locks.lock(NAME).acquire()
+            threading.Thread(target=locks.lock(NAME).acquire).start()
             """, name, before=enter if is_first else "")
         assert done.stderr.count("RuntimeWarning") == 3 + is_first
-        assert done.stderr.count("dropped without release()") == 3 + is_first
+        assert done.stderr.count("ended without release()") == 3 + is_first
         servers.await_release(name + "main")
 
 

@@ -88,7 +88,7 @@ def test_a_signal_to_another_thread_ends_the_main_threads_wait(locks, rival, nam
     before = signal.signal(signal.SIGUSR1, interrupt)
     with rival.lock(name), pytest.raises(Interrupt) as kept:
         threading.Thread(target=send).start()
-        locks.lock(name).acquire()
+        locks.lock(name, wait=600).acquire()
     signal.signal(signal.SIGUSR1, before)
     with rival.lock(name, wait=PATIENCE):
         assert kept.traceback  # it keeps the interrupted frames alive

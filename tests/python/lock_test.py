@@ -94,6 +94,20 @@ def test_a_manual_lease_is_renewed_and_left_behind(locks, name):
     assert asyncio.run(renew_and_leave())[0].remaining > 500
 
 
+def test_a_token_frees_only_its_own_lock(locks, rival, name):
+    for release in rival.release, lambda *which: asyncio.run(rival.release_async(*which)):
+        (first := locks.lock(name, wait=20).acquire()).release_after(600)
+        release(name, first.token)
+        with locks.lock(name, wait=20) as second:
+            with pytest.raises(r.LockLost):
+                release(name, first.token.encode())
+            second.renew()
+    with pytest.raises(TypeError, match="token must be a str"):
+        locks.release(name, None)
+    with pytest.raises(ValueError, match="token"):
+        locks.release(name, "")
+
+
 def test_a_closed_manager_ends_its_waits_and_leases(rival, name, servers):
     with ThreadPoolExecutor() as pool, rival.lock(name):
         with r.LockManager() as locks:

@@ -1,6 +1,7 @@
 """A loss is never silent, and events reach the log."""
 
 import asyncio
+import contextlib
 import ctypes
 import logging
 import subprocess
@@ -92,6 +93,63 @@ class TestAsyncWith:
 
         asyncio.run(main())
 
+    @pytest.mark.parametrize("undoes", [False, True])
+    def test_a_body_that_swallows_it_gets_time_and_is_cancelled_again(self, locks, name, undoes):
+        async def main():
+            with pytest.raises(r.LockLost):
+                async with locks.lock(name, ttl=5) as lease:
+                    for _ in range(3):
+                        with contextlib.suppress(asyncio.CancelledError):
+                            if not times:
+                                locks.close()
+                                times.append(asyncio.get_running_loop().time())
+                            await asyncio.sleep(PATIENCE)
+                            pytest.fail("it runs on")
+                        times.append(asyncio.get_running_loop().time())
+                        if undoes:
+                            asyncio.current_task().uncancel()
+                    await asyncio.sleep(PATIENCE)
+            await asyncio.sleep(0.05)  # no cancellation follows the block
+            assert not lease.held and asyncio.current_task().cancelling() == 0
+
+        times = []
+        asyncio.run(main())
+        assert times[2] - times[0] >= 0.5
+
+    @pytest.mark.parametrize("fails_first", [True, False])
+    def test_a_failed_task_group_does_not_hide_the_loss(self, locks, name, fails_first):
+        async def fail():
+            raise KeyError
+
+        async def main():
+            async with locks.lock(name, ttl=2):
+                if not fails_first:
+                    locks.close()
+                    with contextlib.suppress(asyncio.CancelledError):
+                        await asyncio.sleep(PATIENCE)
+                try:
+                    async with asyncio.TaskGroup() as group:
+                        group.create_task(fail())
+                except* KeyError:
+                    locks.close()
+                await asyncio.sleep(PATIENCE)
+
+        with pytest.raises(r.LockLost):
+            asyncio.run(main())
+
+    def test_a_loss_during_the_cleanup_after_a_timeout_stays_a_timeout(self, locks, name):
+        async def main():
+            async with asyncio.timeout(None) as outer, locks.lock(name):
+                try:
+                    outer.reschedule(0)
+                    await asyncio.sleep(PATIENCE)
+                finally:
+                    locks.close()
+                    await asyncio.sleep(PATIENCE)
+
+        with pytest.raises(TimeoutError):
+            asyncio.run(main())
+
     def test_the_holders_own_release_cancels_nothing(self, locks, name):
         async def main():
             async with locks.lock(name) as lease:
@@ -142,10 +200,9 @@ class TestEvents:
 
     def test_an_unconfirmed_release_does_not_fail_the_block(self, name, servers, caplog):
         with r.LockManager() as locks:
-            block = locks.lock(name)
-            block.__enter__()
+            (block := contextlib.ExitStack()).enter_context(locks.lock(name))
             with servers.stopped(2):
-                block.__exit__(None, None, None)
+                block.close()
         assert "release is unconfirmed" in caplog.text
 
     def test_a_program_without_logging_sees_why_it_waits(self, name, monkeypatch):

@@ -115,8 +115,58 @@ def test_its_celery_task_retries_until_the_lock_is_free(tmp_path, monkeypatch, r
 def test_its_decorated_celery_task_takes_the_lock(locks, rival):
     names = {"app": celery.Celery(set_as_current=False), "locks": locks, "temporary": ()}
     exec(example("close_ledger"), names | {"__name__": "billing"})
-    with rival.lock("ledger"), pytest.raises(redlock_native.HeldByOther):
-        names["app"].tasks["billing.close_ledger"].apply(throw=True)
+    task = names["app"].tasks["billing.close_ledger"]
+    with rival.lock("ledger/2030"):
+        task.apply([2031], throw=True)
+        with pytest.raises(redlock_native.HeldByOther):
+            task.apply(kwargs={"year": 2030}, throw=True)
+
+
+@pytest.fixture
+def exports(locks, name):
+    """The recipe that queues once, with a list as its broker. `work` runs inside each export."""
+    app = celery.Celery(set_as_current=False)
+    made = types.SimpleNamespace(queue=[], work=lambda: None)
+    names = vars(redlock_native) | {
+        "__name__": name, "app": app, "locks": locks, "temporary": (),
+        "print": lambda *_: made.work()}
+    exec(example("queue_export"), names)
+    made.task = app.tasks[f"{name}.export"]
+    made.task.delay = lambda *arguments: made.queue.append(arguments)
+    made.request = functools.partial(names["queue_export"], name)
+    made.deliver = lambda index: made.task.apply(made.queue[index], throw=True)
+    return made
+
+
+def test_its_export_is_queued_once_and_again_from_its_start(exports):
+    for _ in range(3):
+        exports.request()
+    assert len(exports.queue) == 1
+    exports.work = exports.request
+    exports.deliver(0)
+    exports.request()
+    assert len(exports.queue) == 2
+
+
+def test_a_second_delivery_of_its_export_waits_its_turn_and_frees_nothing(exports):
+    exports.request()
+    exports.work = lambda: exports.deliver(0)
+    with pytest.raises(redlock_native.HeldByOther):
+        exports.deliver(0)
+    exports.request()
+    exports.work = lambda: None
+    exports.deliver(0)
+    exports.request()
+    assert len(exports.queue) == 2
+
+
+def test_its_export_can_be_queued_after_a_failure_of_the_broker(exports):
+    delay, exports.task.delay = exports.task.delay, lambda *_: 1 / 0
+    with pytest.raises(ZeroDivisionError):
+        exports.request()
+    exports.task.delay = delay
+    exports.request()
+    assert len(exports.queue) == 1
 
 
 def test_its_manager_with_tls_logs_in_and_reports_a_wrong_password(tmp_path):
@@ -177,10 +227,18 @@ async def double(x: int) -> int:
 
 async def mistakes() -> None:  # --strict fails on an unused "ignore"
     await double("1")  # type: ignore[arg-type]
-    locks.lock("a", ttl="1")  # type: ignore[arg-type]
-    locks.lock("a", ttl_ms=1)  # type: ignore[call-arg]
+    locks.lock("a", ttl="1")  # type: ignore[call-overload]
+    locks.lock("a", ttl_ms=1)  # type: ignore[call-overload]
     locks.lock("a").acquire().held()  # type: ignore[operator]
     locks.lock("a").acquire(timeout=1)  # type: ignore[arg-type]
-    locks.lock("a").release()  # type: ignore[attr-defined]
+    locks.lock("a").acquire().fence + 1  # type: ignore[operator]
+    await Billing().render("1")  # type: ignore[arg-type]
+    locks.lock(lambda invoice: 7)  # type: ignore[arg-type, return-value]
+    locks.lock(lambda invoice: "a").acquire()  # type: ignore[attr-defined]
+
+class Billing:
+    @locks.lock(lambda invoice: f"invoice/{invoice}", wait=2)
+    async def render(self, invoice: int) -> int:
+        return invoice
 ''')
     subprocess.run([sys.executable, "-m", "mypy", "--strict", "app.py"], cwd=tmp_path, check=True)

@@ -1,6 +1,7 @@
 """A mutex behaves like threading.Lock, and belongs to the thread or greenlet that acquired it."""
 
 import gc
+import sys
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -59,18 +60,31 @@ def test_only_its_holder_can_release_it_or_sees_its_lease(locks, name, other):
         mutex.release()
 
 
-def test_a_generator_that_changes_threads_is_pointed_to_a_lock(locks, rival, name, other):
-    def dependency(guard):
-        with guard:
-            yield
+def test_its_block_may_end_on_another_thread_and_outlive_the_first(locks, rival, name, other):
+    def dependency():
+        with mutex as lease:
+            yield lease
 
-    next(request := dependency(mutex := locks.mutex(name, ttl=60)))
-    with pytest.raises(r.NotHeld, match=r"changes threads.*locks\.lock\(\)"):
-        other(next, request, None).result()
-    mutex.release()
-    next(request := dependency(locks.lock(name, ttl=60)))
+    mutex, request, leases = locks.mutex(name, ttl=60), dependency(), []
+    (first := threading.Thread(target=lambda: leases.append(next(request)))).start()
+    first.join()
+    assert leases[0].held and not mutex.acquire(False)
     other(next, request, None).result()
     assert is_free(rival, name)
+
+
+@pytest.mark.skipif(sys.version_info >= (3, 14), reason="its Condition needs a locked() method")
+def test_it_serves_a_condition_and_can_be_left_inside_its_block(locks, rival, name, other):
+    def notify():
+        with condition:
+            condition.notify()
+
+    condition = threading.Condition(mutex := locks.mutex(name, ttl=60))
+    for block in condition, mutex:
+        with block:
+            notifier = other(notify)
+            assert condition.wait(PATIENCE) and mutex.lease.held
+        assert notifier.result() is None and is_free(rival, name)
 
 
 def test_a_lost_holder_admits_the_next_and_cannot_release_it(locks, name, servers, other):
@@ -150,12 +164,11 @@ def test_the_end_of_its_thread_releases_it_with_a_warning(locks, rival, name, ca
         leases.append(mutex.acquire() and mutex.lease)
 
     mutex, leases = locks.mutex(name, ttl=60), []
-    with pytest.warns(RuntimeWarning, match="ended while it held a mutex") as seen:
+    with pytest.warns(RuntimeWarning, match="never released") as seen:
         (thread := threading.Thread(target=forget)).start()
         thread.join()
         wait_until(lambda: len(seen), "it warns")
     assert (seen[0].filename, seen[0].lineno) == (__file__, forget.__code__.co_firstlineno + 1)
-    assert "changes threads" in str(seen[0].message) and "locks.lock()" in str(seen[0].message)
     assert not leases[0].held and is_free(rival, name) and mutex.acquire(timeout=20)
     mutex.release()
     wait_until(lambda: f"{name}: " in caplog.text, "it is logged")

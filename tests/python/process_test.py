@@ -30,7 +30,7 @@ class TestFork:
                     assert locks.inspect(NAME)[0].name.endswith(f":{os.getppid()}")
                     with election, locks.lock(NAME + "2") as own:
                         assert own.token.endswith(f":{os.getpid()}")
-                    locks.lock(NAME + "3").acquire()  # dropped, which the child logs
+                    threading.Thread(target=locks.lock(NAME + "3").acquire).start()  # is logged
                     for call in (lease.release, closed.lock(NAME).acquire):
                         try:
                             call()
@@ -40,7 +40,7 @@ class TestFork:
                 print("left")
             """, name, before)
         assert done.stdout.split() == ["LockLost", "ShutDown", "left"]
-        assert done.stderr.count("dropped without release()") == 1
+        assert done.stderr.count("ended without release()") == 1
 
     @pytest.mark.parametrize("method", ["fork", "forkserver", "spawn"])
     def test_workers_take_turns_and_release_at_their_end(self, name, servers, tmp_path, method):
@@ -134,7 +134,7 @@ def test_under_gevent_a_wait_lets_other_greenlets_run(name, before):
     run("""
         import gevent, resource
         resource.setrlimit(resource.RLIMIT_NOFILE, (128, 128))
-        lock, turns = r.LockManager().lock(NAME), []
+        lock, turns = (locks := r.LockManager()).lock(NAME), []
         def work():
             with lock as lease:
                 turns.append(lease.wait_stopped(0.001))
@@ -142,7 +142,7 @@ def test_under_gevent_a_wait_lets_other_greenlets_run(name, before):
             waiters = [gevent.spawn(work) for _ in range(300)]
             gevent.sleep(0.05)
             gevent.killall(waiters[::2])
-            with gevent.Timeout(0.05, False), lock:
+            with gevent.Timeout(0.05, False), locks.lock(NAME, wait=600):
                 sys.exit("two holders")
             assert turns == []
         gevent.joinall(waiters, raise_error=True)

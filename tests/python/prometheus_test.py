@@ -178,3 +178,28 @@ class TestMultiprocessMode:
             locks.close()
         """), name)
         assert done.stderr.count("cannot write to PROMETHEUS_MULTIPROC_DIR") == 1
+
+    def test_no_write_needs_more_disk_however_many_series_there_are(
+            self, name: str, tmp_path: Path) -> None:
+        """A write to a hole in a mapped file ends the process if the disk is full."""
+        run(exporting("""
+            kept = [r.LockManager() for _ in range(5)]
+            for i, manager in enumerate(kept):
+                export(manager, {"site": "é" * 10**i})
+            use(2)
+        """), name)
+        files = [file.stat() for file in tmp_path.iterdir()]
+        assert len(files) > 1 and all(one.st_blocks * 512 >= one.st_size for one in files)
+        assert (grants(self.registry), grants(self.registry, site="é" * 10**4)) == (2, 0)
+
+    def test_a_full_disk_costs_only_the_counts_until_it_has_room(
+            self, name: str, tmp_path: Path) -> None:
+        limit = "resource.setrlimit(resource.RLIMIT_FSIZE, ({}, resource.RLIM_INFINITY))"
+        done = run(exporting(f"""
+            use(20)
+            assert not [f for f in os.listdir("{tmp_path}") if f.endswith(".db")]
+            {limit.format("resource.RLIM_INFINITY")}
+            use(1)
+        """), name, f"import resource; {limit.format(4096)}")
+        assert done.stderr.count("cannot write to PROMETHEUS_MULTIPROC_DIR") == 1
+        assert grants(self.registry) == 21

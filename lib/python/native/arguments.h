@@ -135,7 +135,7 @@ inline options manager_options(const keywords& read) {
   return o;
 }
 
-// The arguments of an acquire. It owns the texts that its options refer to.
+// The arguments of an acquire.
 struct request {
   request(const nb::list& names, const nb::dict& given) {
     const keywords read{given};

@@ -12,15 +12,10 @@
 
 namespace redlock::python {
 
-inline constexpr const char* dropped_warning =
-    "a Lease was discarded, so its lock has been released: write `with lock:`, keep the lease that "
-    "acquire() returns, or use locks.mutex()";
-inline constexpr const char* orphaned_warning =
-    "a thread or greenlet ended while it held a mutex, so the lock has been released: write "
-    "`with mutex:`, or call release() in `finally`; for code that changes threads, use "
-    "locks.lock()";
-inline constexpr const char* own_holder_remark =
-    "; a holder is in this process, and a nested block waits for itself";
+inline constexpr const char* unreleased_warning =
+    "a lock was never released, and its thread or task has ended, so it is free now: write `with`, "
+    "or call release() in `finally`";
+inline constexpr const char* own_holder_remark = "; a holder is in this process";
 
 class grant : public call {
  public:
@@ -31,12 +26,7 @@ class grant : public call {
   ~grant() {
     if (session_->is_inherited()) return;
     session_->home->grants.erase(this);
-    const bool was_held = drop("its Lease was dropped without release()");
-    // No frame runs while sys.exit() frees its traceback.
-    if (was_held && warns_if_dropped_ && PyEval_GetFrame() != nullptr) {
-      call_from_finalizer(
-          [] { return PyErr_WarnEx(PyExc_RuntimeWarning, dropped_warning, 1) == 0; });
-    }
+    orphan();
   }
 
   void start(operation<lease> acquire) {
@@ -44,7 +34,11 @@ class grant : public call {
     ++session_->acquires;
   }
 
-  void warn_if_dropped() noexcept { warns_if_dropped_ = true; }
+  // Makes orphan() warn, and gives the place of the acquire.
+  void warn_at(std::string file, int line) noexcept {
+    file_ = std::move(file);
+    line_ = line;
+  }
   void used_by(unsigned long thread) { users_.insert(thread); }
   [[nodiscard]] bool has_owner() const noexcept { return has_owner_; }
   [[nodiscard]] bool is_held() const noexcept {
@@ -114,14 +108,20 @@ class grant : public call {
     static_cast<void>(new std::pair(state_, session_));
   }
 
-  // Ends the lease of a mutex whose holder has ended. The warning names the place of the acquire.
-  void orphan(const char* file, int line) {
-    if (session_->is_inherited() || !drop("the thread or greenlet that held its mutex has ended")) {
-      return;
-    }
-    call_from_finalizer([&] {
-      return PyErr_WarnExplicit(PyExc_RuntimeWarning, orphaned_warning, file, line, nullptr,
-                                nullptr) == 0;
+  // Ends a lease that nobody will release. That is reported unless the exit has begun.
+  void orphan() {
+    if (session_->is_inherited()) return;
+    const bool was_held = is_held() && !session_->home->is_exiting;
+    const bool needs_hook = has_end_hook && !session_->home->is_exiting && is_open();
+    end();
+    if (needs_hook) call_from_finalizer(call_end_hook);
+    if (!was_held) return;
+    const failure why(errc::not_held, "its thread or task has ended without release()");
+    session_->home->log({.text = why.about(get<lease>()->resource()).message()});
+    if (file_.empty()) return;
+    call_from_finalizer([this] {
+      return PyErr_WarnExplicit(PyExc_RuntimeWarning, unreleased_warning, file_.c_str(), line_,
+                                nullptr, nullptr) == 0;
     });
   }
 
@@ -159,25 +159,13 @@ class grant : public call {
     });
   }
 
-  // Ends it. Returns true, and logs the `mistake`, if it was held and the exit has not begun.
-  bool drop(const char* mistake) {
-    const bool was_held = is_held() && !session_->home->is_exiting;
-    const bool needs_hook = has_end_hook && !session_->home->is_exiting && is_open();
-    end();
-    if (needs_hook) call_from_finalizer(call_end_hook);
-    if (was_held) {
-      const failure why = failure(errc::not_held, mistake).about(get<lease>()->resource());
-      session_->home->log({.text = why.message()});
-    }
-    return was_held;
-  }
-
   const std::shared_ptr<session> session_;
   std::set<unsigned long> users_{PyThread_get_thread_ident()};
   lease empty_;
   const bool has_owner_;
   bool has_left_keys_ = false;
-  bool warns_if_dropped_ = false;
+  std::string file_;
+  int line_ = 0;
 };
 
 // Returns the waiting log lines. A waiter's line says so if this interpreter had the lock then.

@@ -6,6 +6,7 @@
 #include <nanobind/stl/unique_ptr.h>
 
 #include <array>
+#include <span>
 
 #include "python/native/arguments.h"
 #include "python/native/exit.h"
@@ -24,9 +25,23 @@ nb::object decoded(std::string_view raw, const char* errors = "surrogateescape")
 
 nb::object printable(std::string_view message) { return decoded(message, "backslashreplace"); }
 
+double seconds_of(nanoseconds time) { return std::chrono::duration<double>(time).count(); }
+
 nb::object described(const std::optional<failure>& why) {
   if (!why) return nb::none();
   return nb::make_tuple(to_string(why->code()), printable(why->message()));
+}
+
+// Returns the fields of a _holds.Claim.
+nb::tuple claim_of(const session& in, std::span<const std::string> resources, const lock_options& o,
+                   bool is_shared) {
+  const auto bytes = [](std::string_view text) { return nb::bytes(text.data(), text.size()); };
+  const nb::dict names;
+  for (const std::string& one : resources) names[bytes(in.key_of(one))] = bytes(one);
+  const bool is_endless = o.wait == wait_forever && o.max_attempts == 0 &&
+                          o.give_up_after == lock_options{}.give_up_after;
+  return nb::make_tuple(names, seconds_of(o.ttl), is_shared, o.permits, bytes(o.owner),
+                        !o.renewal.is_manual(), is_endless);
 }
 
 // A forked child gets a new lock_manager at its first call.
@@ -55,6 +70,15 @@ struct manager {
     started->start(r.is_shared ? l.acquire_shared_async(r.resources[0], o)
                                : l.acquire_async(r.resources, o));
     return started;
+  }
+
+  [[nodiscard]] nb::tuple claim(const request& r) const {
+    return claim_of(*current, r.resources, r.lock, r.is_shared);
+  }
+
+  std::unique_ptr<call> release(nb::handle resource, nb::handle token) {
+    return start_call(locks().release_async(converted<std::string>("resource", resource),
+                                            converted<std::string>("token", token)));
   }
 
   std::unique_ptr<call> inspect(nb::handle resource) {
@@ -94,6 +118,10 @@ struct candidate {
     auto started = std::make_unique<grant>(of.current, false);
     started->start(e.campaign_async(started->cancellation()));
     return started;
+  }
+
+  [[nodiscard]] nb::tuple claim() const {
+    return claim_of(*of.current, {&name, 1}, {.ttl = chosen.ttl, .wait = wait_forever}, false);
   }
 
   std::unique_ptr<call> next_leader(nb::handle token, std::uint64_t term) {
@@ -188,8 +216,6 @@ void await_events(int milliseconds) {
   without_gil([&, home = this_interpreter()] { home->events.wait(milliseconds); });
 }
 
-double seconds_of(nanoseconds time) { return std::chrono::duration<double>(time).count(); }
-
 // Returns the message of a loss or a stop signal, unless the holder has released the lease.
 nb::object trouble(grant& g) {
   const std::optional<failure> why = g.use().why();
@@ -202,8 +228,12 @@ void abandon(grant& g) {
   if (needs_hook) note_end();
 }
 
-void orphan(grant& g, nb::handle file, int line) {
-  g.orphan(converted<std::string>("file", file).c_str(), line);
+void warn_at(grant& g, nb::handle file, int line) {
+  g.warn_at(converted<std::string>("file", file), line);
+}
+
+nb::object fence(grant& g) {
+  return g.granted().has_fence() ? nb::cast(g.granted().fence()) : nb::none();
 }
 
 std::unique_ptr<call> renew(grant& g, nb::handle ttl) {
@@ -241,15 +271,15 @@ void define(nb::module_& m) {
       .def("leader", leader);
   nb::class_<grant, call>(m, "Grant")
       .def("abandon", abandon)
-      .def("orphan", orphan)
-      .def("warn_if_dropped", &grant::warn_if_dropped)
+      .def("orphan", &grant::orphan)
+      .def("warn_at", warn_at)
       .def("report_waiter", &grant::report_waiter)
       .def("used_by", &grant::used_by)
       .def("is_held", &grant::is_held)
       .def("has_owner", &grant::has_owner)
       .def("held", [](grant& g) { return g.use().held(); })
       .def("remaining", [](grant& g) { return g.use().remaining().count(); })
-      .def("fence", [](grant& g) { return g.granted().has_fence() ? g.granted().fence() : 0; })
+      .def("fence", fence)
       .def("token", [](grant& g) { return decoded(g.granted().token()); })
       .def("why", [](grant& g) { return described(g.why()); })
       .def("trouble", trouble)
@@ -263,6 +293,8 @@ void define(nb::module_& m) {
   nb::class_<manager>(m, "Manager")
       .def(nb::init<nb::dict>())
       .def("acquire", &manager::acquire, nb::arg(), nb::arg().none())
+      .def("claim", &manager::claim)
+      .def("release", &manager::release, nb::arg().none(), nb::arg().none())
       .def("long_wait", [](const manager& of) { return seconds_of(of.chosen.long_wait); })
       .def("inspect", &manager::inspect, nb::arg().none())
       .def("meter", [](const manager& of) { return of.current->readings; })
@@ -278,16 +310,12 @@ void define(nb::module_& m) {
   nb::class_<candidate>(m, "Candidate")
       .def(nb::init<manager&, nb::dict>(), nb::keep_alive<1, 2>())
       .def("acquire", &candidate::acquire)
+      .def("claim", &candidate::claim)
       .def("leader", [](candidate& c) { return start_call(c.here().current_leader_async()); })
       .def("next_leader", &candidate::next_leader);
-  nb::class_<special_method>(m, "SpecialMethod")
-      .def(nb::init())
-      .def("__get__", look_up, nb::arg().none(), nb::arg().none() = nb::none());
-  nb::class_<mutex_scope>(m, "MutexScope").def("__exit__", leave_mutex);
-  m.def("leave", [](nb::handle s, nb::args a) { return leave_statement(s, "leave", a); });
-  m.def("leave_async",
-        [](nb::handle s, nb::args a) { return leave_statement(s, "leave_async", a); });
-  m.def("is_at_with", is_at_with);
+  m.def("leave", [](nb::handle s, nb::args a) { return leave_block(s, "leave", a); });
+  m.def("leave_async", [](nb::handle s, nb::args a) { return leave_block(s, "leave_async", a); });
+  m.def("leave_mutex", leave_mutex);
   m.def(
       "timeout", [](nb::handle t) { return seconds_of(converted<nanoseconds>("timeout", t)); },
       nb::arg().none());

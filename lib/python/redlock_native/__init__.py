@@ -36,9 +36,10 @@ from ._lease import Lease
 from ._lock import Lock
 from ._manager import Election, Holder, Leader, LockManager
 from ._mutex import Mutex
+from ._naming import LockByArguments
 
 __all__ = [
     "BadConfiguration", "Election", "HeldByOther", "Holder", "Leader", "Lease", "LimitReached",
-    "Lock", "LockError", "LockLost", "LockManager", "Mutex", "NoQuorum", "NotHeld", "ShutDown",
-    "TooSlow", "WouldDeadlock", "__version__",
+    "Lock", "LockByArguments", "LockError", "LockLost", "LockManager", "Mutex", "NoQuorum",
+    "NotHeld", "ShutDown", "TooSlow", "WouldDeadlock", "__version__",
 ]

@@ -9,7 +9,7 @@ from contextlib import suppress
 from typing import Any
 
 from . import _native
-from ._callers import are_threads_patched, unpatched
+from ._callers import are_threads_patched, refuse_eventlet, unpatched
 
 logger = logging.getLogger("redlock_native")
 _CHORES_EVERY = 0.1  # seconds
@@ -107,6 +107,8 @@ def start() -> None:
 
     An earlier start would hang servers that fork from C after they have created a manager.
     """
+    if "eventlet.patcher" in sys.modules:
+        refuse_eventlet()
     note_level()
     if sys.is_finalizing():
         return
@@ -147,16 +149,13 @@ def stop() -> None:
 
 
 def _pause() -> None:
-    """A write to stderr or to a counter that is in progress would block a forked child."""
+    """A write to stderr that is in progress would block a forked child."""
     if (thread := _threads.get(_native.fork_depth())) and thread.busy.acquire(timeout=1):
         _report()
-    metrics_mutex().acquire(timeout=1)  # second, since a chore takes it while the thread is busy
 
 
 def _resume() -> None:
-    with suppress(RuntimeError):  # _pause() did not get the lock
-        metrics_mutex().release()
-    with suppress(KeyError, RuntimeError):
+    with suppress(KeyError, RuntimeError):  # _pause() did not get the lock
         _threads[_native.fork_depth()].busy.release()
 
 

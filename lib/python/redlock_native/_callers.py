@@ -35,11 +35,22 @@ def current_greenlet() -> Any:  # noqa: ANN401
     return module and module.getcurrent()
 
 
+def refuse_eventlet() -> None:
+    """A wait would stop all its green threads, while native threads renew their locks."""
+    patcher = sys.modules["eventlet.patcher"]
+    starter = getattr(current_greenlet(), "parent", None)
+    hubs = sys.modules.get("eventlet.hubs")
+    hub = getattr(hubs._threadlocal, "hub", None) if hubs else None
+    if patcher.is_monkey_patched("thread") or (hub and hub.greenlet is starter):
+        raise RuntimeError("redlock_native does not work under eventlet: use gevent or threads")
+
+
 def current_worker() -> Any:  # noqa: ANN401
     """Returns the greenlet or thread. The hub, which runs signal handlers, counts as its thread."""
-    running = current_greenlet()
-    if running is not None and running.parent is not None and running is not gevent_hub():
-        return running
+    if "greenlet._greenlet" in sys.modules:
+        running = current_greenlet()
+        if running.parent is not None and running is not gevent_hub():
+            return running
     try:
         return _local.thread
     except AttributeError:

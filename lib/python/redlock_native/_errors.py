@@ -25,7 +25,7 @@ class LockLost(LockError):
 
 
 class NotHeld(LockError):
-    """The lease was already released, or the caller does not have the mutex."""
+    """The lease was already released, or the caller has not acquired the lock."""
 
 
 class ShutDown(LockError):
@@ -33,7 +33,7 @@ class ShutDown(LockError):
 
 
 class WouldDeadlock(LockError):
-    """Two readers each wait for the other in order to upgrade."""
+    """The caller would wait for itself, or two readers for each other in order to upgrade."""
 
 
 class LimitReached(LockError):

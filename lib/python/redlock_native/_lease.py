@@ -4,6 +4,8 @@ from datetime import timedelta
 
 from . import _native
 from ._errors import exception_for
+from ._holds import Hold
+from ._native import Call
 from ._waiting import finish, finish_async, wait, wait_async
 
 Seconds = float | timedelta
@@ -12,11 +14,17 @@ Seconds = float | timedelta
 class Lease:
     """A granted lock, which renews itself until it is released. Any thread may use it.
 
-    Dropping the last reference releases it, with a RuntimeWarning. A forked child does not hold it.
+    If you drop it, it stays held until the thread or task that acquired it has ended, or until
+    `max_hold`. The former gives a RuntimeWarning. A forked child does not hold it.
     """
 
-    def __init__(self, grant: _native.Grant) -> None:
-        self._grant = grant
+    def __init__(self, grant: _native.Grant, hold: Hold | None = None) -> None:
+        self._grant, self._hold = grant, hold
+
+    def _ending(self, release: Call) -> Call:
+        if self._hold and not self._grant.is_held():  # A refused release_after() ends nothing.
+            self._hold.forget()
+        return release
 
     def __bool__(self) -> bool:
         return self.held
@@ -39,13 +47,13 @@ class Lease:
         return nanoseconds / 1e9
 
     @property
-    def fence(self) -> int:
-        """The fencing token or the election's term, or 0 without `fenced`. Send it with writes."""
+    def fence(self) -> int | None:
+        """The fencing token or the election's term, or None without `fenced`."""
         return self._grant.fence()
 
     @property
     def token(self) -> str:
-        """The value that the nodes store. Anyone who knows it can release the lock."""
+        """The value that the nodes store. With it, LockManager.release() frees the lock."""
         return self._grant.token()
 
     @property
@@ -80,19 +88,19 @@ class Lease:
 
     def release(self) -> None:
         """Ends the lease at once, and waits for a quorum. Raises LockLost, NotHeld or NoQuorum."""
-        finish(self._grant.release())
+        finish(self._ending(self._grant.release()))
 
     async def release_async(self) -> None:
         """Like release(). Cancelling it does not stop the release."""
-        await finish_async(self._grant.release())
+        await finish_async(self._ending(self._grant.release()))
 
     def release_after(self, delay: Seconds) -> None:
         """Ends the lease now, but keeps others out for `delay`, and at least the rest of the TTL.
 
         It needs an exclusive lock on one resource, without `owner`.
         """
-        finish(self._grant.release_after(delay))
+        finish(self._ending(self._grant.release_after(delay)))
 
     async def release_after_async(self, delay: Seconds) -> None:
         """Like release_after()."""
-        await finish_async(self._grant.release_after(delay))
+        await finish_async(self._ending(self._grant.release_after(delay)))

@@ -1,20 +1,23 @@
 """The manager, and what it makes: locks, mutexes, elections and inspections."""
 
 import os
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
 from functools import partial
-from typing import NamedTuple, Self
+from typing import Any, NamedTuple, Self, overload
 
 from . import _background, _native
 from ._errors import exception_for, python_terms
 from ._habits import explaining_keywords, items_of
+from ._holds import Claim
 from ._lease import Seconds
 from ._lock import Lock
 from ._mutex import Mutex
+from ._naming import LockByArguments
 from ._waiting import finish, finish_async, wait, wait_async
 
 Text = str | bytes
+Resource = Text | Iterable[Text]
 File = str | os.PathLike[str]
 
 
@@ -52,7 +55,7 @@ class Election(Lock):
     """
 
     def __init__(self, candidate: _native.Candidate) -> None:
-        super().__init__(candidate.acquire)
+        super().__init__(lambda _: candidate.acquire(), Claim(*candidate.claim()))
         self._candidate = candidate
 
     def leader(self) -> Leader | None:
@@ -108,17 +111,42 @@ class LockManager:
             self._native = _native.Manager(given)
         _background.note_level()
 
+    @overload
+    def lock(
+        self, resource: Resource, *, ttl: Seconds = ...,
+        wait: Seconds | None = ..., fenced: bool = ..., shared: bool = ...,
+        permits: int | None = ..., owner: Text | None = ..., label: str | None = ...,
+        renew_every: Seconds | None = ..., max_hold: Seconds | None = ...,
+        stop_margin: Seconds | None = ..., min_validity: Seconds | None = ...,
+        max_attempts: int | None = ..., give_up_after: Seconds | None = ...,
+        retry_delay: Seconds | None = ..., retry_max: Seconds | None = ...,
+    ) -> Lock: ...
+
+    @overload
+    def lock(
+        self, resource: Callable[..., Resource], *, ttl: Seconds = ...,
+        wait: Seconds | None = ..., fenced: bool = ..., shared: bool = ...,
+        permits: int | None = ..., owner: Text | None = ..., label: str | None = ...,
+        renew_every: Seconds | None = ..., max_hold: Seconds | None = ...,
+        stop_margin: Seconds | None = ..., min_validity: Seconds | None = ...,
+        max_attempts: int | None = ..., give_up_after: Seconds | None = ...,
+        retry_delay: Seconds | None = ..., retry_max: Seconds | None = ...,
+    ) -> LockByArguments: ...
+
     @explaining_keywords
     def lock(
-        self, resource: Text | Iterable[Text], *, ttl: Seconds = 10, wait: Seconds | None = None,
-        fenced: bool = False, shared: bool = False, permits: int | None = None,
-        owner: Text | None = None, label: str | None = None,
+        self, resource: Resource | Callable[..., Resource], *, ttl: Seconds = 10,
+        wait: Seconds | None = None, fenced: bool = False, shared: bool = False,
+        permits: int | None = None, owner: Text | None = None, label: str | None = None,
         renew_every: Seconds | None = None, max_hold: Seconds | None = None,
         stop_margin: Seconds | None = None, min_validity: Seconds | None = None,
         max_attempts: int | None = None, give_up_after: Seconds | None = None,
         retry_delay: Seconds | None = None, retry_max: Seconds | None = None,
-    ) -> Lock:
+    ) -> Lock | LockByArguments:
         """Returns the Lock on a resource, or on all of up to 64. It acquires nothing yet.
+
+        If `resource` is a function, the result is a decorator that takes each call's resource from
+        it. That function may take any of the decorated one's parameters, by their names.
 
         ttl: the time after which the nodes drop the lock of a dead holder; at most `max_ttl`.
         wait: the longest wait. None has no limit, and 0 tries once.
@@ -137,9 +165,16 @@ class LockManager:
         min_validity: the validity that a grant must have left.
         max_attempts, retry_delay, retry_max: the number of attempts, and the pauses between them.
         """
+        options = locals()
+        if not callable(resource):
+            return self._lock(resource, options)
+        self._lock("", options)  # checks them now
+        return LockByArguments(resource, partial(self._lock, options=options))
+
+    def _lock(self, resource: object, options: dict[str, Any]) -> Lock:
         names = None if type(resource) is str else items_of(resource)
-        request = _native.Request([resource] if names is None else names, locals())
-        return Lock(partial(self._native.acquire, request, None))
+        request = _native.Request([resource] if names is None else names, options)
+        return Lock(partial(self._native.acquire, request), Claim(*self._native.claim(request)))
 
     @explaining_keywords
     def mutex(
@@ -167,6 +202,18 @@ class LockManager:
         """
         with python_terms():
             return Election(_native.Candidate(self._native, locals()))
+
+    def release(self, resource: Text, token: Text) -> None:
+        """Frees the lock that has this `token`, as after another process's release_after().
+
+        Raises LockLost if the lock has another token or none, and NoQuorum if that is unknown. A
+        lease that still has the token notices only at its next renewal.
+        """
+        finish(self._native.release(resource, token))
+
+    async def release_async(self, resource: Text, token: Text) -> None:
+        """Like release()."""
+        await finish_async(self._native.release(resource, token))
 
     def inspect(self, resource: Text) -> list[Holder]:
         """Returns the holders, as a hint. Raises NoQuorum if too few nodes reply to tell."""

@@ -2,16 +2,17 @@
 
 import math
 import sys
-from types import FrameType
-from typing import Any, ClassVar, Never
+from typing import TYPE_CHECKING, Any, Never
 from weakref import ref
 
-from . import _background, _native
+from . import _native
 from ._block import Block
 from ._callers import current_worker
 from ._errors import HeldByOther, LockLost, NotHeld
+from ._holds import Claim, refuse_own_wait
 from ._lease import Lease, Seconds
 from ._native import Call, Grant
+from ._pairing import Exit, ExitMethod
 from ._waiting import finish, wait
 
 
@@ -20,71 +21,95 @@ class _NotHolder(NotHeld, RuntimeError):
 
 
 class _Hold(Block):
-    """A mutex's lease. It ends with its thread or greenlet at the latest."""
+    """A mutex's lease. Without a `with`, it ends with its thread or greenlet at the latest."""
 
-    # orphan() may run after the module's variables are gone.
-    claimed: ClassVar[set["_Hold"]] = set()  # so that dropping a mutex releases nothing
-    nobody: ClassVar[ref[Any]] = ref(set())
+    def __init__(self, grant: Grant, mutex: "Mutex", its_exit: Exit | None) -> None:
+        self.worker: ref[Any] = ref(current_worker())
+        caller = its_exit.caller if its_exit else self.worker
+        super().__init__(grant, mutex._claim, caller, is_async=False)
+        self.lease, self.of_mutex = Lease(grant), mutex._holds
+        if not its_exit:
+            self.lock, self.flow = ref(mutex), None
 
-    def __init__(self, grant: Grant, of_mutex: dict["_Hold", None], frame: FrameType) -> None:
-        super().__init__(grant)
-        self.lease, self.of_mutex = Lease(grant), of_mutex
-        self.place = frame.f_code.co_filename, frame.f_lineno
-        self.worker: ref[Any] = ref(current_worker(), self.orphan)
-
-    def claim(self) -> bool:
+    def take_turn(self) -> bool:
         """Returns False if another thread has the mutex, which permits or an owner allow."""
-        self.of_mutex[self] = None
-        if _holders_grant(self.of_mutex) not in (self.grant, None):
-            return False
-        self.claimed.add(self)
-        if hasattr(self.worker(), "dead"):  # a greenlet, whose object may outlive it
-            _background.repeat(_end_holds_of_dead_greenlets)
-        return True
+        self.of_mutex[ref(self)] = None
+        return _holders_grant(self.of_mutex) in (self.grant, None)
 
     def forget(self) -> None:
-        self.of_mutex.pop(self, None)
-        self.claimed.discard(self)
-        self.worker = self.nobody  # The callback refers to this object.
+        self.of_mutex.pop(ref(self), None)
+        super().forget()
 
-    def orphan(self, _: object = None) -> None:
-        self.grant.orphan(*self.place)
-        self.forget()
+    def outlive_caller(self) -> None:
+        if self.lock and self.is_open:
+            self.grant.orphan()
 
 
-def _holders_grant(holds: dict[_Hold, None]) -> Grant | None:
+def _living(holds: dict[ref[_Hold], None]) -> list[_Hold]:
+    found = [(weak, weak()) for weak in list(holds)]
+    for weak, hold in found:
+        if hold is None:
+            holds.pop(weak, None)
+    return [hold for _, hold in found if hold]
+
+
+def _holders_grant(holds: dict[ref[_Hold], None]) -> Grant | None:
     """A waiter must not keep a hold in a variable, or the exit would take it for the holder."""
-    for hold in list(holds):
-        if hold.grant.is_held():
-            return hold.grant
-    return None
+    grants = [hold.grant for hold in _living(holds) if hold.grant.is_held()]
+    return grants[0] if grants else None
 
 
-def _end_holds_of_dead_greenlets() -> bool:
-    has_more = False
-    for hold in _Hold.claimed.copy():
-        is_dead = getattr(hold.worker(), "dead", None)
-        has_more |= is_dead is False
-        if is_dead:
-            hold.orphan()
-    return has_more
+class _Exit(Exit):
+    """Without an open block, it is release(). A threading.Condition needs that."""
+
+    # scope.h calls this, and then _abandon() if it has raised, as a signal handler can make it do.
+    def _release(self, error: BaseException | None) -> None:
+        self.stop_waiting()
+        if not (hold := self._find_hold()):
+            raise _NotHolder(
+                "this thread or greenlet has not acquired the mutex: for code that changes threads,"
+                " use `with`")
+        hold.leave(hold.release(), error)
+
+    def _abandon(self, raised: BaseException) -> None:
+        if not isinstance(raised, LockLost) and (hold := self._find_hold()):
+            hold.grant.abandon()
+            hold.forget()
+
+    def _find_hold(self) -> Block | None:
+        hold: Block | None = self.block if self.block and self.block.is_open else self.lock._own()
+        return hold
 
 
-class Mutex(_native.MutexScope):
+def _leave_of_class(its_exit: _Exit, mutex: "Mutex", /, *thrown: object) -> None:
+    its_exit.lock = mutex
+    _native.leave_mutex(its_exit, *thrown)
+
+
+class _Scope:
+    """mock.patch reads a class's own members raw, but looks inherited ones up."""
+
+    if TYPE_CHECKING:
+        def __exit__(self, *thrown: object) -> None: ...
+    else:
+        __exit__ = ExitMethod(_Exit, _native.leave_mutex, _leave_of_class)
+
+
+class Mutex(_Scope):
     """A lock for blocking code, with the methods of threading.Lock. It is not re-entrant.
 
     It is held and renewed until the thread or greenlet that acquired it releases it. If that one
     ends first, the lock is released with a RuntimeWarning. Dropping the mutex releases nothing.
     Threads may share it, and one of them has it at a time. Tasks count as their thread.
-    Code that changes threads while it holds the lock, such as a FastAPI dependency that yields,
-    needs locks.lock() instead.
 
-    `with` waits without a limit, and gives the Lease.
+    `with` waits without a limit, and gives the Lease. Its block may end on any thread. A wait
+    without a limit raises WouldDeadlock if the caller itself would have to release the lock.
     """
 
     def __init__(self, manager: _native.Manager, request: _native.Request) -> None:
         self._manager, self._request = manager, request
-        self._holds: dict[_Hold, None] = {}  # oldest first, with lost ones until their release
+        self._claim = Claim(*manager.claim(request), is_mutex=True)
+        self._holds: dict[ref[_Hold], None] = {}  # oldest first, with lost ones until their release
 
     @property
     def lease(self) -> Lease | None:
@@ -112,19 +137,28 @@ class Mutex(_native.MutexScope):
         self.__exit__(None, None, None)
 
     def __enter__(self) -> Lease:
-        return self._acquire(math.inf)  # type: ignore[return-value]  # None needs a timeout
+        return self._acquire(math.inf, Exit.take(self))  # type: ignore[return-value]  # never None
 
     # A signal handler may raise when a function starts or a native call returns. So abandon() is
     # the first call of the cleanup.
-    def _acquire(self, seconds: float) -> Lease | None:
-        end, frame = _native.now() + seconds, sys._getframe(1)
+    def _acquire(self, seconds: float, its_exit: Exit | None = None) -> Lease | None:
+        if seconds == math.inf:
+            refuse_own_wait(self._claim, current_worker(), is_blocking=True)
+        end = _native.now() + seconds
         while self._await_turn(end):
             left = None if seconds == math.inf else min(seconds, max(0, end - _native.now()))
             grant, hold = self._manager.acquire(self._request, left), None
             try:
                 finish(grant)
-                hold = _Hold(grant, self._holds, frame.f_back or frame)
-                if hold.claim():
+                hold = _Hold(grant, self, its_exit)
+                if hold.take_turn():
+                    hold.keep()
+                    if its_exit:
+                        its_exit.block = hold
+                    else:
+                        frame = sys._getframe(1)
+                        frame = frame.f_back or frame
+                        grant.warn_at(frame.f_code.co_filename, frame.f_lineno)
                     return hold.lease
                 grant.abandon()
                 hold.forget()
@@ -149,25 +183,11 @@ class Mutex(_native.MutexScope):
             left = min(end, start + report_after) - now
             if (stop := grant.watch()).wait(0):  # It is within its stop margin.
                 stop, left = Call(), min(left, 0.01)
+            del grant  # A dropped block ends with its last reference.
             wait(stop, left)
         return True
 
     def _own(self) -> _Hold | None:
         worker = current_worker()
-        own = [hold for hold in list(self._holds) if hold.worker() is worker]
+        own = [hold for hold in _living(self._holds) if hold.worker() is worker]
         return own[-1] if own else None
-
-    def _release(self, error: BaseException | None) -> None:
-        if not (hold := self._own()):
-            raise _NotHolder(
-                "this thread or greenlet has not acquired the mutex: for code that changes threads,"
-                " use locks.lock()")
-        release = hold.release()
-        hold.forget()
-        hold.leave(release, error)
-
-    def _abandon(self, raised: BaseException) -> None:
-        """Called natively if _release() has raised, which a signal handler can make it do."""
-        if not isinstance(raised, LockLost) and (hold := self._own()):
-            hold.grant.abandon()
-            hold.forget()

@@ -113,7 +113,8 @@ def _wait_in_greenlet(hub: Any, call: Call, seconds: float | None) -> bool:  # n
 def wait(call: Call, seconds: float | None = None) -> bool:
     """Returns False if `seconds` pass before the call is done."""
     # The hub runs signal handlers and callbacks, and cannot switch to itself.
-    if (hub := gevent_hub()) is not None and hub is not current_greenlet():
+    hub = gevent_hub() if "gevent" in sys.modules else None
+    if hub is not None and hub is not current_greenlet():
         return _wait_in_greenlet(hub, call, seconds)
     if seconds is None and call.wait(_SIGNAL_DELAY):  # the usual case, which needs no clock
         return True

@@ -1,17 +1,20 @@
 """Exports the metrics of managers through prometheus_client."""
 
+import os
 import sys
 import traceback
 from collections.abc import Mapping
 from contextlib import suppress
-from types import FrameType
+from pathlib import Path
+from typing import Any, cast
 from weakref import WeakKeyDictionary
 
 from . import _background, _native
 from ._manager import LockManager
 
 try:
-    from prometheus_client import REGISTRY, CollectorRegistry, Counter, Metric, values
+    from prometheus_client import REGISTRY, CollectorRegistry, Metric, values
+    from prometheus_client.mmap_dict import mmap_key
 except ModuleNotFoundError as error:
     raise ModuleNotFoundError(
         "redlock_native.prometheus needs the package prometheus-client: install it, or install"
@@ -20,12 +23,14 @@ except ModuleNotFoundError as error:
 
 __all__ = ["export"]
 
+_VARIABLE = "PROMETHEUS_MULTIPROC_DIR"
 _READER = "prometheus_client.multiprocess"
 _UNREAD = (
     f"redlock's metrics go only to the files in PROMETHEUS_MULTIPROC_DIR, but {_READER} is not"
     " imported: serve its MultiProcessCollector, import it before export() if another process"
     " does that, or unset the variable for this program"
 )
+_FILE_BYTES = 1 << 15
 _Labels = tuple[tuple[str, str], ...]  # sorted by name
 _Sources = dict[_Labels, _native.Meter]
 _Series = tuple[str, ...]  # a counter's name and help text, then each label's name and value
@@ -59,15 +64,6 @@ class _Collector:
     describe = collect
 
 
-def _is_inside_a_counter() -> bool:
-    """A signal handler or finalizer may run under prometheus_client's lock, which does not nest."""
-    frame: FrameType | None = sys._getframe()
-    scope = vars(values)
-    while frame and frame.f_globals is not scope:
-        frame = frame.f_back
-    return frame is not None
-
-
 def _is_interruption(error: Exception) -> bool:
     """Tells a time limit, which a signal handler or another thread raises, from a failed write."""
     if isinstance(error, OSError) and error.errno:
@@ -78,13 +74,54 @@ def _is_interruption(error: Exception) -> bool:
     return any(module.partition(".")[0] not in writers for module in origins)
 
 
+class _Counters:
+    """The counters of one process, in files that only this object writes.
+
+    The program's own metrics share one mutex, which a fork may copy while it is locked. Their files
+    are sparse, so that a write to a full disk ends the process with SIGBUS.
+    """
+
+    def __init__(self) -> None:
+        self.known: dict[tuple[_Labels, _Series], Any] = {}
+        self.by_labels: dict[tuple[str, _Labels], Any] = {}  # Two of one series would conflict.
+        self.room = 0  # the bytes that the newest file has left
+
+    def find(self, common: _Labels, series: _Series) -> Any:  # noqa: ANN401
+        if (found := self.known.get((common, series))) is not None:
+            return found
+        name, text, *own = series
+        labels = dict(common) | dict(zip(own[::2], own[1::2], strict=True))
+        if (key := (name, tuple(sorted(labels.items())))) not in self.by_labels:
+            parts = name.removesuffix("_total"), name, list(labels), list(labels.values()), text
+            size = len(mmap_key(*parts)) + 32
+            if size > self.room:
+                self.add_file(max(size + 8, _FILE_BYTES))
+            self.room -= size
+            self.by_labels[key] = self.kind("counter", *parts)
+        return self.known.setdefault((common, series), self.by_labels[key])
+
+    def add_file(self, size: int) -> None:
+        # Processes in several containers may have the same ID.
+        name = f"redlock-{os.getpid()}-{os.urandom(4).hex()}"
+        folder = os.environ.get(_VARIABLE) or os.environ[_VARIABLE.lower()]  # its older name
+        path = Path(folder, f"counter_{name}.db")
+        unfinished = path.with_suffix(".new")
+        try:
+            with unfinished.open("xb") as file:
+                os.posix_fallocate(file.fileno(), 0, size)
+            unfinished.rename(path)
+        finally:
+            unfinished.unlink(missing_ok=True)
+        self.kind = cast(Any, values).MultiProcessValue(lambda: name)
+        self.room = size - 8
+
+
 class _Mirror:
-    """Adds the growth of the managers' counters to Counters, which multiprocess mode can sum."""
+    """Adds the growth of the managers' counters to files, which multiprocess mode can sum."""
 
     def __init__(self) -> None:
         self.sources: _Sources = {}
-        self.families: dict[tuple[str, ...], Counter] = {}  # by name and label names
-        self.counters: dict[tuple[_Labels, _Series], Counter] = {}
+        self.counters = _Counters()
         self.added: dict[_Labels, dict[_Series, float]] = {}  # by source
         self.depth = _native.fork_depth()
         self.copying_at: int | None = None  # the fork depth of a copy in progress
@@ -94,38 +131,20 @@ class _Mirror:
     def add(self, labels: _Labels, meter: _native.Meter) -> None:
         if not _is_new(self.sources, labels, meter):
             return
-        try:
-            self.copying_at = _native.fork_depth()
-            if labels in self.sources:
-                self.copy(labels, self.sources[labels])
-                del self.sources[labels], self.added[labels]
-            self.copy(labels, meter)  # now, so that the first event is an increase from 0
-        finally:
-            self.copying_at = None
-        self.sources[labels] = meter
+        self.flush()  # the last counts of a manager that this one replaces
+        self.sources[labels], self.added[labels] = meter, {}
+        self.flush()  # now, so that the first event is an increase from 0
         _native.set_end_hook(self.flush_if_idle)
         _background.at_close.add(self.flush)
         _background.repeat(self.tick)
 
-    def counter(self, common: _Labels, series: _Series) -> Counter:
-        if (found := self.counters.get((common, series))) is not None:
-            return found
-        name, text, *own = series
-        labels = dict(common) | dict(zip(own[::2], own[1::2], strict=True))
-        # Two Counters of one series would overwrite each other's value in the process's file. They
-        # are in no registry, where they would repeat what MultiProcessCollector reads from there.
-        if (key := (name, *labels)) not in self.families:
-            self.families[key] = Counter(name, text, list(labels), registry=None)
-        found = self.families[key].labels(*labels.values()) if labels else self.families[key]
-        return self.counters.setdefault((common, series), found)
-
     def copy(self, labels: _Labels, meter: _native.Meter) -> None:
         if self.depth != _native.fork_depth():  # A child's managers count from 0.
-            self.depth, self.added = _native.fork_depth(), {}
+            self.counters, self.added, self.depth = _Counters(), {}, _native.fork_depth()
         before = self.added.setdefault(labels, {})
         for series, value in meter.counts():
             if before.get(series) != value:
-                counter = self.counter(labels, series)
+                counter = self.counters.find(labels, series)
                 growth, before[series] = value - before.get(series, 0), value
                 if growth:  # A master that rejoins a cluster counts from 0 again.
                     counter.inc(growth if growth > 0 else value)
@@ -144,8 +163,6 @@ class _Mirror:
             self.copying_at = None
 
     def flush(self) -> None:
-        if _is_inside_a_counter():  # The next tick writes instead.
-            return
         try:
             with _background.metrics_mutex():
                 self.copy_all()
