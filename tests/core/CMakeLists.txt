@@ -5,7 +5,7 @@ redlock_test(core_parts_test
           lead_test.cc multi_lock_fsm_test.cc node_table_test.cc slots_test.cc
           waiter_fsm_test.cc handover_test.cc directory_test.cc lanes_test.cc voter_guard_test.cc
           vote_gate_test.cc wait_limits_test.cc attempt_log_test.cc clock_offset_test.cc
-          role_check_test.cc stamp_guard_test.cc
+          role_check_test.cc stamp_guard_test.cc lateness_test.cc
   LINK redlock_core LABEL unit)
 
 redlock_test(operation_test

@@ -58,14 +58,14 @@ failure restated(const failure& why, errc code, std::string explanation) {
 // waiter's timer, so that a burst of them cannot delay renewals and stop signals (A5).
 class lease_state::limit_timer final : private client::timer {
  public:
-  limit_timer(lease_state& state, client::time_limit given) : limit(given), state_(state) {
+  limit_timer(lease_state& state, core::time_limit given) : limit(given), state_(state) {
     timers().set(*this, limit.end, client::timer_kind::wait);
   }
   limit_timer(const limit_timer&) = delete;
   limit_timer& operator=(const limit_timer&) = delete;
   ~limit_timer() { timers().clear(*this); }
 
-  const client::time_limit limit;
+  const core::time_limit limit;
 
  private:
   // The call destroys this object.
@@ -328,7 +328,7 @@ void lease_state::start(const core::lock_config& config, origin&& from, std::sto
   if (runtime_->driver().is_closing()) return on_gave_up(errc::shut_down);
   const core::time_point began = record_.began_at();
   if (from.give_up_after < core::never - began) {
-    client::time_limit span{.start = began, .end = began + from.give_up_after};
+    core::time_limit span{.start = began, .end = began + from.give_up_after};
     span.has_started_late = span.is_half_over(runtime_->now());
     const bool is_plain = resources_.size() == 1 && from.owner_name.empty() && from.attempt == 0;
     if (span.has_started_late && is_plain) {
@@ -433,8 +433,8 @@ void lease_state::release_unobserved() {
   }
 }
 
-client::time_limit lease_state::limit() const noexcept {
-  return limit_ != nullptr ? limit_->limit : client::time_limit{};
+core::time_limit lease_state::limit() const noexcept {
+  return limit_ != nullptr ? limit_->limit : core::time_limit{};
 }
 
 void lease_state::on_acquired(const client::grant& g) noexcept {

@@ -105,7 +105,7 @@ class lease_state final : public client::lock_observer,
 
   // Overrides of client::lock_observer.
   std::string_view label() const noexcept override { return record_.label(); }
-  client::time_limit limit() const noexcept override;
+  core::time_limit limit() const noexcept override;
   void on_acquired(const client::grant& g) noexcept override;
   void on_gave_up(failure why) noexcept override;
   void on_denied(const failure& why) noexcept override { record_.waiting(why); }

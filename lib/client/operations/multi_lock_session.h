@@ -81,7 +81,7 @@ class multi_lock_session final : public session,
   void fail(failure why) noexcept;
   [[nodiscard]] core::lock_config config_to_ask(const core::multi_lock_fsm::step& s) const noexcept;
 
-  [[nodiscard]] time_limit limit_of_members() const noexcept;
+  [[nodiscard]] core::set_progress progress() const noexcept;
   // Returns the resource that the set waits for: the first that is requested, or else the first
   // that is held, since all are then being renewed. Empty if no resource has a session.
   [[nodiscard]] std::optional<std::size_t> awaited() const noexcept;

@@ -109,8 +109,8 @@ class shared_acquire final : public lock_observer,
   void start_followers(core::time_point now);
 
   std::string_view label() const noexcept override { return label_.view(); }
-  time_limit limit() const noexcept override {
-    return members_.empty() ? time_limit{} : members_.front()->observer_->limit();
+  core::time_limit limit() const noexcept override {
+    return members_.empty() ? core::time_limit{} : members_.front()->observer_->limit();
   }
   void on_waiting() noexcept override;
 

@@ -8,9 +8,9 @@
 #include <functional>
 #include <string_view>
 
-#include "client/operations/time_limit.h"
 #include "core/safety/lease_config.h"
 #include "core/safety/messages.h"
+#include "core/waiting/lateness.h"
 #include "redlock/failure.h"
 
 namespace redlock::client {
@@ -57,7 +57,11 @@ class lock_observer {
   [[nodiscard]] virtual std::string_view label() const noexcept { return {}; }
 
   // The limit of the acquire. The observer's own timer calls session::give_up() at its end.
-  [[nodiscard]] virtual time_limit limit() const noexcept { return {}; }
+  [[nodiscard]] virtual core::time_limit limit() const noexcept { return {}; }
+  // For a resource of a set: how far the set is, and its last refusal or failed renewal.
+  [[nodiscard]] virtual core::set_progress progress() const noexcept { return {}; }
+  // REQUIRES: progress().has_setback.
+  [[nodiscard]] virtual failure setback() const { return errc::too_slow; }
 
   // Exactly one of these three ends an acquire or adoption.
   virtual void on_acquired(const grant& g) noexcept = 0;

@@ -61,7 +61,7 @@ redlock::votes counts_of(const core::ballot& b) noexcept {
           .faults = static_cast<std::uint8_t>(b.faults().size())};
 }
 
-std::string name_of(const time_limit& limit) {
+std::string name_of(const core::time_limit& limit) {
   return detail::bare_option("give_up_after").text() + " (" + util::in_ms(limit.end - limit.start) +
          ")";
 }
@@ -114,17 +114,24 @@ failure behind_own_manager() {
           "others of this lock_manager wait for it or have it, and come first"};
 }
 
-failure too_slow_for(const time_limit& limit) {
+failure behind_other_clients() {
+  return {errc::held_by_other, "others wait for it or have it, and come first"};
+}
+
+failure too_slow_for(const core::time_limit& limit) {
   return {errc::too_slow,
           "it waited behind other acquires of this lock_manager for most of " + name_of(limit)};
 }
 
 // A fenced attempt that has won still waits for the nodes to raise their counters (F2).
-core::ballot votes_so_far(const core::lock_operation& op, const lane_nodes& lane,
-                          core::node_set late) {
+core::ballot votes_so_far(const core::lock_operation& op, const lane_nodes& lane) {
   const core::ballot& cast = op.lock().round().votes();
   const bool counts = op.has_open_attempt() && cast.result() == core::verdict::pending;
-  return with_faults(counts ? cast : core::ballot(cast.nodes(), cast.quorum()), lane, late);
+  return counts ? with_faults(cast, lane, {}) : votes_so_far(op.config(), lane);
+}
+
+core::ballot votes_so_far(const core::lease_config& config, const lane_nodes& lane) {
+  return with_faults({config.nodes, config.quorum}, lane, {});
 }
 
 void vote_report::remember(const core::command& c, const protocol::node_reply& r) {
@@ -211,7 +218,7 @@ std::vector<node_answer> vote_report::answers(errc code, const core::ballot& b,
   return nodes;
 }
 
-failure vote_report::explain_limit(errc code, const core::ballot& b, const time_limit& limit,
+failure vote_report::explain_limit(errc code, const core::ballot& b, const core::time_limit& limit,
                                    const core::lock_operation& op, const lane_nodes& lane,
                                    core::time_point now) const {
   std::string detail;

@@ -9,9 +9,9 @@
 #include <string>
 #include <vector>
 
-#include "client/operations/time_limit.h"
 #include "client/topology/lane_nodes.h"
 #include "core/lock_operation.h"
+#include "core/waiting/lateness.h"
 
 namespace redlock::client {
 
@@ -23,17 +23,16 @@ using lost_leases = std::set<core::operation_id>;
 
 // The failure of an acquire that has waited behind others of its manager, and asked no node.
 [[nodiscard]] failure behind_own_manager();
+// The failure of an acquire that has waited in a node's queue, and made no attempt.
+[[nodiscard]] failure behind_other_clients();
 // The failure of an acquire that has run out of time although the nodes answer.
-[[nodiscard]] failure too_slow_for(const time_limit& limit);
+[[nodiscard]] failure too_slow_for(const core::time_limit& limit);
 
 // Returns the votes on the open attempt, if there is one. Of the other nodes, those that cannot
-// vote now have a fault, and so have the `late` ones.
-[[nodiscard]] core::ballot votes_so_far(const core::lock_operation& op, const lane_nodes& lane,
-                                        core::node_set late);
-// True if the faults alone rule out a quorum.
-[[nodiscard]] inline bool lacks_quorum(const core::ballot& b) noexcept {
-  return b.faults().size() + b.quorum() > b.nodes();
-}
+// vote now have a fault.
+[[nodiscard]] core::ballot votes_so_far(const core::lock_operation& op, const lane_nodes& lane);
+// Returns the same for an acquire that has no operation yet.
+[[nodiscard]] core::ballot votes_so_far(const core::lease_config& config, const lane_nodes& lane);
 
 class vote_report {
  public:
@@ -45,7 +44,7 @@ class vote_report {
   [[nodiscard]] failure explain(errc code, const core::lock_operation& op, const lane_nodes& lane,
                                 const lost_leases& lost, core::time_point now) const;
   // Returns a failure with this code and these votes, for an acquire that `limit` has ended.
-  [[nodiscard]] failure explain_limit(errc code, const core::ballot& b, const time_limit& limit,
+  [[nodiscard]] failure explain_limit(errc code, const core::ballot& b, const core::time_limit& limit,
                                       const core::lock_operation& op, const lane_nodes& lane,
                                       core::time_point now) const;
 
