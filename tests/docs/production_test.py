@@ -26,7 +26,7 @@ RESTART_SCRIPT, _ = blocks_of("procedures.md")["Restart or fail over the masters
 LOCK_TYPES = {
     "exclusive": (["plain"], "plain"),
     "fenced": (["--fence fenced"], "--fence fenced"),
-    "set": (["first second"], "second"),
+    "set": (["first --resource second"], "second"),
     "shared": (["--shared read", "--shared read"], "read"),
     "semaphore": (["--permits 2 pool", "--permits 2 pool"], "--permits 2 pool"),
     "re-entrant": (["--owner a owned", "--owner a owned"], "--owner b owned"),
