@@ -279,7 +279,7 @@ TEST(a_failure, advises_to_turn_the_guard_off_only_for_local_standalone_nodes) {
   has_worked.cause.had_quorum = true;
   EXPECT_TRUE(failure(errc::no_quorum, {.nodes = 1, .quorum = 1, .faults = 1}, {has_worked})
                   .message()
-                  .ends_with("so wait (lock_options::wait)"));
+                  .ends_with("so retry then, or set lock_options::wait"));
   EXPECT_FALSE(advises("127.0.0.1:2", no_vote_reason::promoted));
   EXPECT_FALSE(advises("127.0.0.1:2", owner_guard::new_owner));
 }
@@ -291,8 +291,8 @@ TEST(Failure, SaysForHowLongNodesWithoutAVoteKeepLocksFromBeing) {
                      guarded("b:1", no_vote_reason::restarted, 5s),
                      guarded("c:1", no_vote_reason::restarted, 58500ms)})
                 .message(),
-            "3 of 3 nodes have just started: no new locks for another 59 s, so wait "
-            "(lock_options::wait)");
+            "3 of 3 nodes have just started: no new locks for another 59 s, so retry then, or "
+            "set lock_options::wait");
   EXPECT_EQ(failure(errc::no_quorum, fresh,
                     {guarded("a:1", no_vote_reason::promoted, 8s),
                      guarded("b:1", no_vote_reason::restarted, 5s),
@@ -324,7 +324,7 @@ TEST(a_failure, promises_no_time_that_each_new_process_would_start_again) {
                                         {guarded("a:1", guard, 61s)})
                                     .message();
     EXPECT_EQ(message.find("for another"), message.npos) << message;
-    EXPECT_EQ(message.find("so wait"), message.npos) << message;
+    EXPECT_EQ(message.find("so retry"), message.npos) << message;
   }
 }
 

@@ -401,7 +401,7 @@ TEST_F(a_running_server, names_the_cause_and_the_choices_in_the_error) {
   ASSERT_TRUE(eventually([&] { return locks.nodes()[0].no_vote == no_vote_reason::evicted; }));
   said = must_fail(errc::no_quorum, locks.acquire("r")).message();
   for (const char* part :
-       {"evicted", "pause again", "the locks a server of their own", "restart_guard=0"})
+       {"evicted", "if it recurs", "the locks a server of their own", "restart_guard=0"})
     EXPECT_TRUE(has_text(said, part));
 }
 

@@ -58,7 +58,7 @@ TEST_F(an_operator, sees_when_the_cause_of_a_long_wait_changes_and_only_then) {
 TEST_F(an_operator, is_told_to_wait_only_by_an_acquire_without_a_wait) {
   const auto advises_waiting = [](const std::string& message) {
     EXPECT_NE(message.find("no new locks for another"), message.npos) << message;
-    return message.find("so wait") != message.npos;
+    return message.find("so retry") != message.npos;
   };
   nodes.advance(1s);
   for (std::size_t i = 0; i < nodes.size(); ++i) nodes.restart(i);

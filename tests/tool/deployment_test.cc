@@ -66,7 +66,7 @@ TEST(a_message, names_flags_where_the_library_names_options) {
   EXPECT_TRUE(tool(node, "acquire job --sentinel-tls-name a")
                   .is(64, {"a --sentinel-tls-* option is given"}));
   EXPECT_TRUE(tool(node, "acquire job --node-timeout 20s --connect-timeout 20s")
-                  .is(69, {"so wait (--wait-for-quorum or --wait)"}));
+                  .is(69, {"so retry then, or set --wait-for-quorum or --wait"}));
 }
 
 TEST(a_message, does_not_tell_a_waiter_to_wait) {
@@ -75,7 +75,7 @@ TEST(a_message, does_not_tell_a_waiter_to_wait) {
     const outcome refused =
         tool(nodes[0].uri(), "acquire job --node-timeout 20s --connect-timeout 20s " + wait);
     EXPECT_TRUE(refused.is(69, {"no new locks for another"}));
-    EXPECT_FALSE(refused.says("so wait")) << refused.text;
+    EXPECT_FALSE(refused.says("so retry")) << refused.text;
   }
 }
 

@@ -65,20 +65,22 @@ std::string describe_guards(std::span<const node_answer> nodes, const votes& all
   std::string text = std::to_string(ends.size()) + " of " + std::to_string(all.nodes) + " nodes " +
                      (have_all_started ? "have just started" : "may have forgotten locks") +
                      ": no new locks for another " + in_seconds(ends[missing - 1]);
-  if (!is_for_waiter) text += ", so wait (" + lock_option("wait").text() + ")";
+  std::string news;
   const bool covers_all_nodes = have_all_started && ends.size() >= all.nodes;
-  bool has_news = false;
   advice remedy;
   for (answer_group& g : group_answers(nodes)) {
     if (g.kind != answer::guarded || (covers_all_nodes && !g.cause.has_remark)) continue;
-    has_news = true;
     g.left = {};
-    text += "; " + g.clause();
+    news += "; " + g.clause();
     if (is_loss(g.cause.no_vote)) remedy = advice_for(errc::no_quorum, g.kind, g.cause, g.text);
   }
+  // A message gives one piece of advice.
+  if (!is_for_waiter && remedy.text.empty())
+    text += ", so retry then, or set " + lock_option("wait").text();
+  text += news;
   // With remote servers, or a manager that has worked, this may be a real outage, in which the
   // advice would admit a second holder. Only standalone nodes are guarded as "restarted".
-  if (may_be_first_try && !has_news)
+  if (may_be_first_try && news.empty())
     text +=
         "; the URI parameter restart_guard=0 skips this, if a second holder would only waste work";
   return text + remedy.suffix();

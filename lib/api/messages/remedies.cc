@@ -105,14 +105,13 @@ advice advice_for_guard(const answer_cause& cause) {
   if (cause.no_vote == no_vote_reason::clock_stepped)
     return likely("a step of the server's clock, a lag of the client's clock");
   if (is_loss(cause.no_vote) && cause.trouble == node_trouble::unknown) {
-    const bool is_flush = cause.no_vote == no_vote_reason::flushed;
-    std::string text;
-    if (cause.scope != trouble_scope::marker) {
-      text = std::string("each further ") + (is_flush ? "flush" : "eviction") +
-             " starts this pause again; if that recurs, ";
-    }
-    return {text + "give the locks " + (is_flush ? "a database or server" : "a server") +
-            " of their own, or use restart_guard=0 if a second holder would only waste work "
+    const std::string move = cause.no_vote == no_vote_reason::flushed
+                                 ? "give the locks a database or server of their own"
+                                 : "give the locks a server of their own";
+    if (cause.scope != trouble_scope::marker)
+      return {"if it recurs, " + move + ", or risk two holders with restart_guard=0"};
+    return {move +
+            ", or use restart_guard=0 if a second holder would only waste work "
             "(docs/your-redis.md)"};
   }
   const bool has_fault = cause.scope == trouble_scope::marker ||
