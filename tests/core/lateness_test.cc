@@ -13,9 +13,10 @@ using namespace std::chrono_literals;
 // Three healthy nodes that are 10 ms away, and a limit of 100 ms.
 struct late_case {
   lease_config config{.nodes = 3, .quorum = 2, .node_timeout = 500ms, .ttl = 30s};
-  std::array<node_pace, 3> nodes{{{10ms, 10ms, 0ms, 200ms}, {10ms, 10ms, 0ms, 200ms}, {10ms, 10ms, 0ms, 200ms}}};
+  std::array<node_pace, 3> nodes{
+      {{10ms, 10ms, 0ms, 200ms}, {10ms, 10ms, 0ms, 200ms}, {10ms, 10ms, 0ms, 200ms}}};
   lateness_facts facts{.config = config,
-                       .limit = {.start = time_point{1s}, .end = time_point{1100ms}},
+                       .limit = {{.start = time_point{1s}, .end = time_point{1100ms}}},
                        .now = time_point{1100ms},
                        .nodes = nodes,
                        .eligible = node_set::first(3),
@@ -49,6 +50,8 @@ TEST(lateness, leaves_an_acquire_the_round_trips_that_it_needs) {
       {"a join", [](late_case& c) { c.facts.joins_first = true, c.facts.margin = 0.5; }, 30ms},
       {"a set that has begun", [](late_case& c) { c.facts.set.has_begun = true; }, 10ms},
       {"a fenced set", [](late_case& c) { c.facts.set.is_fenced = true; }, 25ms},
+      {"one later resource", [](late_case& c) { c.facts.set.resources_after = 1; }, 45ms},
+      {"five later resources", [](late_case& c) { c.facts.set.resources_after = 5; }, 85ms},
   };
   for (const auto& row : table) {
     late_case c;
@@ -137,6 +140,34 @@ TEST(lateness, lists_the_late_nodes_of_an_outage) {
   EXPECT_EQ(votes.said(0), answer::timed_out);
   EXPECT_EQ(votes.pending(), node_set{1});
   EXPECT_EQ(votes.said(2), answer::unreachable);
+}
+
+TEST(a_leave_plan, keeps_time_for_the_leave_and_one_attempt) {
+  const time_point end{1s};
+  const auto plan = [](time_point wait_end, time_point limit_end, std::size_t after = 0) {
+    return plan_leave({wait_end, limit_end, 20ms, 8ms, {.resources_after = after}});
+  };
+  EXPECT_EQ(plan(end, never).at, end - 33ms);
+  EXPECT_EQ(plan(never, end).at, end - 33ms);
+  EXPECT_EQ(plan(end, end, 1).at, end - 93ms);
+  EXPECT_EQ(plan(never, never).at, never);
+  EXPECT_EQ(plan_leave({.wait_end = end}).at, never) << "no round trip is known";
+
+  EXPECT_FALSE(plan(end, never).may_give_up);
+  EXPECT_FALSE(plan(end, end + 26ms).may_give_up);
+  EXPECT_TRUE(plan(end, end + 25ms).may_give_up);
+  EXPECT_TRUE(plan(never, end).may_give_up);
+}
+
+TEST(an_old_waiter, lets_a_newer_one_go_first_only_if_that_has_twice_the_time) {
+  const wait_span oldest{time_point{0ms}, time_point{100ms}};
+  const auto yields = [&](nanoseconds newest_end, nanoseconds now) {
+    return lets_newer_go_first(oldest, {time_point{now}, time_point{newest_end}}, time_point{now});
+  };
+  EXPECT_TRUE(yields(141ms, 60ms));
+  EXPECT_FALSE(yields(140ms, 60ms));
+  EXPECT_FALSE(yields(10s, 50ms));
+  EXPECT_FALSE(lets_newer_go_first({}, {}, time_point{1h}));
 }
 
 }  // namespace

@@ -81,5 +81,41 @@ TEST(a_queue_view, drops_a_lead_that_is_down_and_takes_a_new_one_only_when_told)
   EXPECT_FALSE(view.take_lead_change());
 }
 
+class far_tracking : public ::testing::Test {
+ protected:
+  // Two nodes are 2 ms away, so the third is far beyond 12 ms.
+  bool is_far_with(nanoseconds smoothed, nanoseconds recent, node_set responsive = {0, 1, 2}) {
+    const std::array<far_nodes::distance, 3> all{{{2ms, 2ms}, {2ms, 2ms}, {smoothed, recent}}};
+    far_.update(all, responsive, now_);
+    return far_.nodes() == node_set{2};
+  }
+
+  far_nodes far_;
+  time_point now_{1h};
+};
+
+TEST_F(far_tracking, ignores_one_late_or_one_quick_reply) {  // W18
+  EXPECT_FALSE(is_far_with(12ms, 12ms));
+  EXPECT_FALSE(is_far_with(40ms, 2ms));
+  EXPECT_TRUE(is_far_with(13ms, 13ms));
+  EXPECT_TRUE(is_far_with(9ms, 2ms));
+  EXPECT_FALSE(is_far_with(8ms, 8ms));
+}
+
+TEST_F(far_tracking, finds_no_node_far_that_the_majority_needs) {  // W18
+  EXPECT_FALSE(is_far_with(60ms, 60ms, {1, 2}));
+  EXPECT_FALSE(is_far_with(60ms, 60ms, {1}));
+}
+
+TEST_F(far_tracking, holds_a_trial_at_first_and_then_in_step_with_other_clients) {  // W18
+  ASSERT_TRUE(is_far_with(60ms, 60ms));
+  EXPECT_TRUE(far_.is_trial(now_ + 1999ms, 5s));
+  now_ += 2s;
+  ASSERT_TRUE(is_far_with(60ms, 60ms));
+  EXPECT_FALSE(far_.is_trial(now_, 9999ms));
+  EXPECT_TRUE(far_.is_trial(now_, 10s));
+  EXPECT_FALSE(far_.is_trial(now_, 12s));
+}
+
 }  // namespace
 }  // namespace redlock::core

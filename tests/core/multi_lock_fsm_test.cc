@@ -46,6 +46,14 @@ TEST(APlan, AsksForAllAtOnceAndIsCompleteWhenItHasThem) {
   EXPECT_EQ(all_steps(p, start), "");
 }
 
+TEST(a_set_that_waits, asks_for_no_later_resource_after_a_local_refusal) {  // S1
+  multi_lock_fsm p(3, waiting(10s), start);
+  ASSERT_TRUE(p.next(start));
+  p.on_refused(0, errc::held_by_other, start);
+  EXPECT_EQ(all_steps(p, start), "ask 0 waiting");
+  EXPECT_EQ(p.resources_after_next(), 2U);
+}
+
 // What a grant is valid until whose attempt began at `start`.
 constexpr time_point granted_until = at(988ms);
 

@@ -305,7 +305,8 @@ std::size_t contract_checker::keys_lasting(const public_call& call, real until) 
 // ---- Failures ----
 
 // True if give_up_after may have ended the call. A queued acquire gives up at most three of its
-// client's round trips early, and a fenced set four (A9).
+// client's round trips early. A set of two resources that waits for the first needs three more, and
+// any other fenced set one (A9).
 bool contract_checker::may_be_out_of_time(const public_call& call) const {
   if (limit_of(call) == wait_forever.count()) return false;
   ns longest = 0;
@@ -317,7 +318,8 @@ bool contract_checker::may_be_out_of_time(const public_call& call) const {
   const auto since = [this](real t) { return host_.clock.at(run_.now()) - host_.clock.at(t); };
   const ns round =
       host_.resumes_at() > 0 ? timeout : std::min(since(run_.now() - longest), timeout);
-  return limit_of(call) - since(call.start) <= round * (call.is_set && call.options.fenced ? 4 : 3);
+  const int of_set = call.options.wait > nanoseconds{0} ? 3 : call.options.fenced ? 1 : 0;
+  return limit_of(call) - since(call.start) <= round * (3 + (call.is_set ? of_set : 0));
 }
 
 // Checks that an acquire waits until the end of its wait, unless its attempts are limited (G4).

@@ -328,7 +328,7 @@ void lease_state::start(const core::lock_config& config, origin&& from, std::sto
   if (runtime_->driver().is_closing()) return on_gave_up(errc::shut_down);
   const core::time_point began = record_.began_at();
   if (from.give_up_after < core::never - began) {
-    core::time_limit span{.start = began, .end = began + from.give_up_after};
+    core::time_limit span{{.start = began, .end = began + from.give_up_after}};
     span.has_started_late = span.is_half_over(runtime_->now());
     const bool is_plain = resources_.size() == 1 && from.owner_name.empty() && from.attempt == 0;
     if (span.has_started_late && is_plain) {

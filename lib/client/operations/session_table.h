@@ -52,7 +52,8 @@ class session_table final : public node_pool::listener, private session_listener
   [[nodiscard]] static failure too_many();
   // Returns the error of a call that has waited so long for the loop that it needs no session, or
   // null. Under overload, most calls end here, so this must cost far less than a session (A9).
-  [[nodiscard]] const failure* reject_if_late(core::time_limit limit, const core::lock_config& config,
+  [[nodiscard]] const failure* reject_if_late(core::time_limit limit,
+                                              const core::lock_config& config,
                                               const std::string& key, core::time_point now);
   [[nodiscard]] bool has_capacity() const noexcept { return active_ + reserved_ < max_locks_; }
   // Counts one more lock towards max_locks, until return_capacity() is called. This is for an

@@ -111,11 +111,11 @@ std::string timeout_text(const detail::answer_cause& cause) {
 
 failure behind_own_manager() {
   return {errc::held_by_other,
-          "others of this lock_manager wait for it or have it, and come first"};
+          "another acquire of this lock_manager holds it or is ahead in the queue"};
 }
 
 failure behind_other_clients() {
-  return {errc::held_by_other, "others wait for it or have it, and come first"};
+  return {errc::held_by_other, "another client holds it or is ahead in the queue"};
 }
 
 failure too_slow_for(const core::time_limit& limit) {

@@ -44,9 +44,9 @@ class vote_report {
   [[nodiscard]] failure explain(errc code, const core::lock_operation& op, const lane_nodes& lane,
                                 const lost_leases& lost, core::time_point now) const;
   // Returns a failure with this code and these votes, for an acquire that `limit` has ended.
-  [[nodiscard]] failure explain_limit(errc code, const core::ballot& b, const core::time_limit& limit,
-                                      const core::lock_operation& op, const lane_nodes& lane,
-                                      core::time_point now) const;
+  [[nodiscard]] failure explain_limit(errc code, const core::ballot& b,
+                                      const core::time_limit& limit, const core::lock_operation& op,
+                                      const lane_nodes& lane, core::time_point now) const;
 
  private:
   // The parts of a reply that a failure can show.

@@ -44,6 +44,10 @@ class node_pool final : private timer, private pool_listener {
     return lanes_.size() == 1 ? 0 : core::lane_of(key.substr(settings_.key_prefix.size()));
   }
   [[nodiscard]] const lane_nodes& lane(core::lane_id l) const noexcept { return lanes_[l]; }
+  [[nodiscard]] const core::far_nodes& find_far_nodes(core::lane_id l,
+                                                      core::time_point now) noexcept {
+    return lanes_[l].find_far_nodes(now);
+  }
 
   // send() and send_inspect() queue a command until the next flush(). REQUIRES: the node is up or
   // connecting. send() also accepts a hung node, and send_inspect() a reconnecting node.

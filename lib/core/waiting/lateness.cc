@@ -7,12 +7,21 @@ namespace {
 
 // An attempt that had to queue needs this many round trips. The half allows for their variation.
 constexpr double usual_round_trips = 1.5;
+// A woken waiter's margin is smaller, since it fails waiters that would just have been served.
+constexpr double woken_round_trips = 1.25;
+
+// Each later resource takes an attempt, and the earlier ones a renewal, which also sets the fence.
+// One more round trip allows for a join.
+double round_trips_after(const set_progress& set) noexcept {
+  if (set.resources_after != 0) return static_cast<double>(set.resources_after) + 2;
+  return set.is_fenced ? 1 : 0;
+}
 
 // Once a resource of a set has been attempted, the others need no margin, or each set might be
 // admitted only in part.
 double round_trips_needed(const lateness_facts& f) noexcept {
   const double attempt = f.set.has_begun ? 1 : usual_round_trips;
-  return attempt + (f.joins_first ? usual_round_trips : f.margin) + (f.set.is_fenced ? 1 : 0);
+  return attempt + (f.joins_first ? usual_round_trips : f.margin) + round_trips_after(f.set);
 }
 
 // If too few nodes can vote, the attempt needs no time: it fails at once, and tells why. Replies
@@ -73,8 +82,23 @@ lateness judge_lateness(const lateness_facts& f) noexcept {
     return {late_cause::last_result, f.votes};
   if (is_held_here) return {late_cause::own_lease, f.votes};
   const lateness found = weigh_evidence(f);
-  const bool is_held = found.cause == late_cause::refusal || found.cause == late_cause::others_first;
+  const bool is_held =
+      found.cause == late_cause::refusal || found.cause == late_cause::others_first;
   return f.set.has_setback && !is_held ? lateness{late_cause::setback, f.votes} : found;
+}
+
+// A wake-up that the lead sends before it gets the leave must still allow for a grant in time.
+leave_plan plan_leave(const leave_facts& f) noexcept {
+  const time_point end = std::min(f.wait_end, f.limit_end);
+  if (end == never || f.to_quorum == nanoseconds{0}) return {};
+  const auto needed = std::chrono::duration_cast<nanoseconds>(
+      f.to_quorum * (woken_round_trips + round_trips_after(f.set)));
+  return {.at = end - needed - f.to_lead, .may_give_up = f.limit_end - needed <= end};
+}
+
+bool lets_newer_go_first(const wait_span& oldest, const wait_span& newest,
+                         time_point now) noexcept {
+  return oldest.is_half_over(now) && oldest.end - now < (newest.end - now) / 2;
 }
 
 }  // namespace redlock::core

@@ -1,5 +1,5 @@
-// Decides whether an acquire is too late for its time limit, and why (A9). It also tells a waiter
-// when a wake-up would come too late (W16).
+// Decides whether an acquire is too late for its time limit, and why (A9). It also decides when a
+// waiter that is running out of time makes way for others (W16, W17).
 
 #ifndef REDLOCK_LIB_CORE_WAITING_LATENESS_H
 #define REDLOCK_LIB_CORE_WAITING_LATENESS_H
@@ -11,14 +11,18 @@
 
 namespace redlock::core {
 
-// The time that lock_options::give_up_after leaves an acquire.
-struct time_limit {
-  time_point start{};  // When the user's call began.
+struct wait_span {
+  time_point start{};
   time_point end = never;
+
+  [[nodiscard]] bool is_half_over(time_point now) const noexcept { return now - start > end - now; }
+};
+
+// The time that lock_options::give_up_after leaves an acquire, from the start of the user's call.
+struct time_limit : wait_span {
   bool has_started_late = false;  // True if the loop took the call after half of its time (A5).
 
   [[nodiscard]] bool is_set() const noexcept { return end != never; }
-  [[nodiscard]] bool is_half_over(time_point now) const noexcept { return now - start > end - now; }
 };
 
 // How far the set is that an acquire belongs to. The defaults describe a single resource.
@@ -26,13 +30,14 @@ struct set_progress {
   bool has_begun = false;    // True if one of its resources has been attempted.
   bool is_fenced = false;    // Such a set takes another round to give all resources one fence.
   bool has_setback = false;  // True if a resource was refused, or a renewal has failed.
+  std::size_t resources_after = 0;  // How many it must still get after this one.
 };
 
 // How fast one node answers.
 struct node_pace {
-  nanoseconds recent;     // The round trip to expect.
-  nanoseconds last;       // The latest round trip.
-  nanoseconds silence;    // For how long it has owed a reply without sending any; 0 if it owes none.
+  nanoseconds recent;   // The round trip to expect.
+  nanoseconds last;     // The latest round trip.
+  nanoseconds silence;  // For how long it has owed a reply without sending any; 0 if it owes none.
   nanoseconds suspicion;  // The silence after which it is suspected (A6).
 };
 
@@ -81,6 +86,29 @@ struct lateness {
 };
 
 [[nodiscard]] lateness judge_lateness(const lateness_facts& facts) noexcept;
+
+struct leave_facts {
+  time_point wait_end = never;
+  time_point limit_end = never;
+  nanoseconds to_quorum{0};  // The round trip of the fastest quorum; 0 if unknown.
+  nanoseconds to_lead{0};
+  set_progress set = {};
+};
+
+// When a waiter leaves the lead's queue, since a later wake-up could not lead to a grant (W16).
+struct leave_plan {
+  time_point at = never;
+  // True if its time limit is about as near as the end of its wait, so that it may fail early (A9).
+  bool may_give_up = false;
+};
+
+[[nodiscard]] leave_plan plan_leave(const leave_facts& facts) noexcept;
+
+// True if the oldest waiter of an overloaded local queue lets the newest go first (W17). It must
+// have used half of its time, and the newest must have twice as much left. So a stream of short
+// waits cannot starve a long one.
+[[nodiscard]] bool lets_newer_go_first(const wait_span& oldest, const wait_span& newest,
+                                       time_point now) noexcept;
 
 }  // namespace redlock::core
 

@@ -29,10 +29,10 @@ std::string outcome_of(const result<T>& r) {
 class default_world {
  public:
   // `latency` is the one-way delay between a client and any server. A server takes
-  // `script_time` for each call of a script.
+  // `script_time` for each call of a script. `masters` applies to standalone servers.
   explicit default_world(deployment_kind kind, std::uint64_t seed = 1, ns latency = ms,
-                         ns script_time = 0)
-      : run{profile_of(kind, script_time), seed, chance(seed), seen_, history(nullptr)},
+                         ns script_time = 0, std::size_t masters = 3)
+      : run{profile_of(kind, script_time, masters), seed, chance(seed), seen_, history(nullptr)},
         latency_(latency) {
     nodes.add_servers([this](const server&, const script_run&) { ++script_calls; });
   }
@@ -95,8 +95,8 @@ class default_world {
   }
 
  private:
-  static fault_profile profile_of(deployment_kind kind, ns script_time) {
-    fault_profile p{.nodes = 3};
+  static fault_profile profile_of(deployment_kind kind, ns script_time, std::size_t masters) {
+    fault_profile p{.nodes = static_cast<knob_value>(masters)};
     p.deployments = static_cast<knob_value>(kind);
     p.shards = p.sentinels = 3;
     p.delay_us = 500;
