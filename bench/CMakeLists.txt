@@ -88,6 +88,12 @@ add_test(NAME bench_tables COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tables_test.sh)
 set_tests_properties(bench_sites bench_tables PROPERTIES LABELS docs TIMEOUT 300)
 
 find_package(GTest REQUIRED)
+add_executable(bench_deadlines EXCLUDE_FROM_ALL bench_deadlines.cc ../tests/sim/trouble/hot_lock.cc)
+target_link_libraries(bench_deadlines PRIVATE sim_world redlock_flags GTest::gtest)
+add_dependencies(slow bench_deadlines)
+add_test(NAME bench_deadlines COMMAND bench_deadlines "^lock (20ms|far) 4 200$")
+set_tests_properties(bench_deadlines PROPERTIES LABELS slow TIMEOUT 300)
+
 redlock_test(bench_account
   SOURCES contention/account_test.cc contention/account.cc LINK live_fixture LABEL unit)
 target_include_directories(bench_account PRIVATE ${PROJECT_SOURCE_DIR})
