@@ -32,6 +32,16 @@ bool is_for_idle_marker(testing::command_words words) {
   return key.find('{') != key.npos && std::ranges::none_of(lock_keys, is_in_lane_of);
 }
 
+// True for a call without keys that asks whether the server has one of the lock scripts (B5).
+bool is_script_probe(testing::command_words words) {
+  using protocol::script_cache;
+  if (words[0] != "EVALSHA" || words[2] != "0") return false;
+  for (std::size_t i = 0; i < script_cache::size; ++i) {
+    if (words[1] == protocol::digest_of(script_cache::text_at(i))) return true;
+  }
+  return false;
+}
+
 // True for a later round of a stamp's setup (D10), which travels as one piece.
 bool sets_stamp_up(std::string_view commands) {
   return commands.find("\r\ncommandstats\r\n") != commands.npos ||
@@ -222,7 +232,7 @@ void link::check_texts(const testing::resp_value& reply) {
   const bool is_error = reply.is == testing::resp_value::type::error;
   const bool is_missing = is_error && reply.text.starts_with("NOSCRIPT");
   if (is_missing) texts_.clear();
-  if (words_[0] == "EVALSHA" && words_[2] == "0" && (is_missing || !is_error)) ++known_scripts_;
+  if (is_script_probe(words_) && (is_missing || !is_error)) ++known_scripts_;
   if (is_error || known_scripts_ < protocol::script_cache::size) return;
   const std::string_view text = words_[0] == "EVAL"     ? words_[1]
                                 : words_[0] == "SCRIPT" ? words_[2]
