@@ -272,6 +272,9 @@ void draw_stranded_holders(fault_profile& w, chance& c) {
   w.fault_ms = 20'000;  // Most splits end before the faults stop, when holders soon let go.
   w.split = 1;
   w.aimed_splits = 1'000;
+  // The drift of a TTL covers most of the witness window. Only a renewal at the very end of the
+  // window needs the whole guard.
+  if (c.of_1000(500)) w.renew_ms = 300;
 }
 
 // A Sentinel group fails over and back, and both leaders wait long for a slow replica (V15).

@@ -43,6 +43,7 @@ constexpr std::array all_knobs{
     REDLOCK_SIM_KNOB(attempts),
     REDLOCK_SIM_KNOB(policy),
     REDLOCK_SIM_KNOB(renews),
+    REDLOCK_SIM_KNOB(renew_ms),
     REDLOCK_SIM_KNOB(max_hold_ms),
     REDLOCK_SIM_KNOB(stop_margin_ms),
     REDLOCK_SIM_KNOB(min_validity_ms),

@@ -51,6 +51,7 @@ struct fault_profile {
   knob_value attempts = 0;     // lock_options::max_attempts.
   knob_value policy = 0;       // A retry_policy, by its number.
   knob_value renews = 0;       // Switch: leases renew themselves after a third of the TTL.
+  knob_value renew_ms = 0;     // If not 0, they do so at this interval instead.
   knob_value max_hold_ms = 0;  // 0 means no limit.
   knob_value stop_margin_ms = 0;
   knob_value min_validity_ms = 1;

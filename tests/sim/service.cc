@@ -49,6 +49,11 @@ options manager_options(const fault_profile& p, chance& random) {
   return o;
 }
 
+renewal renewal_of(const fault_profile& p) {
+  if (p.renews == 0) return renewal::manual();
+  return p.renew_ms == 0 ? renewal::automatic() : renewal::every(milliseconds{p.renew_ms});
+}
+
 lock_options acquire_options(const fault_profile& p, chance& random) {
   const bool is_short = p.short_ttl_ms > 0 && random.of_1000(500);
   return {.ttl = milliseconds{is_short ? p.short_ttl_ms : p.ttl_ms},
@@ -57,7 +62,7 @@ lock_options acquire_options(const fault_profile& p, chance& random) {
           .policy = static_cast<retry_policy>(p.policy),
           .retry_delay = milliseconds{p.is_covered() ? 50 : 5},
           .retry_max = milliseconds{p.is_covered() ? 600 : 40},
-          .renewal = p.renews != 0 ? renewal::automatic() : renewal::manual(),
+          .renewal = renewal_of(p),
           .max_hold = milliseconds{p.max_hold_ms},
           .min_validity = milliseconds{p.min_validity_ms},
           .stop_margin = milliseconds{p.stop_margin_ms},
