@@ -41,12 +41,12 @@ func Serve(inFlight int, acquire Acquire) {
 		}
 		end := time.Now().Add(time.Duration(microseconds) * time.Microsecond)
 		results := make(chan string)
-		for i := 0; i < inFlight; i++ {
+		for i := range inFlight {
 			resource := "go-peer/" + strconv.Itoa(i)
 			go func() { results <- repeatPairs(acquire, resource, end) }()
 		}
 		var line strings.Builder
-		for i := 0; i < inFlight; i++ {
+		for range inFlight {
 			line.WriteString(<-results)
 		}
 		fmt.Println(line.String())
