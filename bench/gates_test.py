@@ -18,12 +18,14 @@ class GateTest(unittest.TestCase):
 
 class CountsTest(GateTest):
     def judge(self, client: int, master: int, compiler: str = "A", server: str = "B") -> int:
-        systems = [
-            {"compiler": "A", "server": "B", "client_x": "1000", "master_x": "1000"},
-            {"compiler": "C", "server": "D", "client_x": "3000", "master_x": "4000"},
-        ]
+        sections = {
+            "compiler A": {"client_x": "1000"},
+            "server B": {"master_x": "1000"},
+            "compiler C": {"client_x": "3000"},
+            "server D": {"master_x": "4000"},
+        }
         tools = {"compiler": compiler, "server": server}
-        return counts["judge"](systems, tools, {"client_x": client, "master_x": master})
+        return counts["judge"](sections, tools, {"client_x": client, "master_x": master})
 
     def test_a_count_may_differ_by_less_than_three_percent(self) -> None:
         self.assertEqual(self.judge(1029, 971), 0)
@@ -47,11 +49,12 @@ class CountsTest(GateTest):
 
     def test_a_row_without_a_measurement_fails(self) -> None:
         with self.assertRaisesRegex(SystemExit, "held_bytes"):
-            counts["judge"]([{"held_bytes": "1"}], {}, {})
+            counts["judge"]({"compiler A": {"held_bytes": "1"}}, {}, {})
 
-    def test_both_debians_have_all_rows(self) -> None:
-        older, newer = counts["read_expected"](Path(__file__).with_name("counts.txt"))
-        self.assertEqual(older.keys(), newer.keys())
+    def test_each_compiler_and_each_server_has_all_its_rows(self) -> None:
+        sections = counts["read_expected"](Path(__file__).with_name("counts.txt"))
+        measured = {name: 1 for rows in sections.values() for name in rows}
+        self.assertEqual(counts["judge"](sections, {"compiler": "", "server": ""}, measured), 79)
 
 
 class ReportTest(GateTest):
