@@ -1,5 +1,5 @@
 # The library, its command-line tool and its tests. Presets are in CMakePresets.json.
-cmake_minimum_required(VERSION 3.22)
+cmake_minimum_required(VERSION 3.25...4.4)
 file(STRINGS include/redlock/version.h version_line REGEX "define REDLOCK_VERSION ")
 string(REGEX REPLACE ".*\"(.*)\".*" "\\1" version "${version_line}")
 project(redlock VERSION ${version} LANGUAGES CXX)
@@ -31,6 +31,7 @@ redlock_only_on_linux(REDLOCK_TESTS "tests")
 redlock_only_on_linux(REDLOCK_BENCH "benchmarks")
 
 include(GNUInstallDirs)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)  # there are none, and the scan prevents unity builds
 if(PROJECT_IS_TOP_LEVEL)
   set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
   set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin)
@@ -40,17 +41,13 @@ if(PROJECT_IS_TOP_LEVEL)
 endif()
 
 add_library(redlock_flags INTERFACE)  # how our own code is compiled; never exported
-target_compile_features(redlock_flags INTERFACE cxx_std_20)
+target_compile_features(redlock_flags INTERFACE cxx_std_23)
 target_compile_options(redlock_flags INTERFACE
   -Wall -Wextra -Wpedantic -Wconversion -Wshadow -Wold-style-cast
   # g++ sees overlaps in std::string (12), and uninitialised members in std::variant and
   # std::optional (12 to 14), where there are none.
   $<$<CXX_COMPILER_ID:GNU>:-Wno-restrict>
   $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
-if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 12)
-  # g++ 11 thinks that std::string_view::ends_with() reads beyond the end.
-  target_compile_options(redlock_flags INTERFACE -Wno-stringop-overread)
-endif()
 # The library needs both, even in a program that does without them.
 if(NOT PROJECT_IS_TOP_LEVEL OR CMAKE_CXX_FLAGS MATCHES "-fno-(exceptions|rtti)")
   target_compile_options(redlock_flags INTERFACE -fexceptions -frtti)

@@ -5,7 +5,7 @@ project('redlock', 'cpp',
     'include/redlock/version.h', check: true).stdout().strip(),
   license: 'MIT',
   meson_version: '>=1.0',
-  default_options: ['cpp_std=c++20', 'warning_level=3', 'buildtype=release'])
+  default_options: ['warning_level=3', 'buildtype=release'])
 
 if host_machine.system() != 'linux'
   error('Meson builds redlock only on Linux, and not on @0@. For macOS, use CMake.'.format(
@@ -17,16 +17,11 @@ is_top_level = not meson.is_subproject()
 
 # The library needs exceptions and RTTI, even in a program that does without them.
 flags = ['-fexceptions', '-frtti', '-Wconversion', '-Wshadow', '-Wold-style-cast']
-# In newer Mesons, a parent's -Dcpp_std overrides the default above.
-if not get_option('cpp_std').contains('++2')
-  flags += '-std=c++20'
-endif
+# A flag, since Meson 1.0 has no cpp_std for C++23, and a parent's -Dcpp_std must not apply.
+flags += '-std=c++23'
 if cpp.get_id() == 'gcc'
   # See CMakeLists.txt.
   flags += ['-Wno-restrict', '-Wno-maybe-uninitialized']
-  if cpp.version().version_compare('<12')
-    flags += '-Wno-stringop-overread'
-  endif
 endif
 
 subdir('lib')

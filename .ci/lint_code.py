@@ -23,13 +23,7 @@ PRODUCT = ("include", "lib", "tools")
 SOURCES = (".cc", ".cpp", ".cxx")
 HEADERS = (".h", ".hh", ".hpp")
 
-# Later versions than Debian 12's widen these checks. The first then rejects the `= {}` that lets a
-# designated initializer omit a member without a warning.
-ONLY_IN_VERSION_14 = [
-    "readability-redundant-member-init",
-    "performance-inefficient-vector-operation",
-    "performance-no-automatic-move",
-]
+TIDY = "clang-tidy-22"  # Both Debians have this version.
 
 # Findings that may exist only because two files share a translation unit.
 CLASHES = ("clang-diagnostic-error", "readability-redundant-declaration")
@@ -169,14 +163,14 @@ def unit_of(batch: Batch) -> list[Line]:
 
 
 def compiler_flags(batch: Batch) -> list[str]:
-    flags = ["-std=c++20", "-Wno-everything", "-Wreserved-identifier", "-ferror-limit=0"]
+    flags = ["-std=c++23", "-Wno-everything", "-Wreserved-identifier", "-ferror-limit=0"]
     flags += sorted({f"-iquote{file.parent}" for file in batch.files})
     return [*flags, *batch.flags, "-Iinclude", "-Ilib", "-Itests"]
 
 
 def headers_of(batch: Batch) -> list[Path]:
     """Asks clang-tidy's own compiler each time, since a new header can hide an old one."""
-    command = [str(verdicts.program("clang-tidy").with_name("clang")), "-D__clang_analyzer__"]
+    command = [str(verdicts.program(TIDY).with_name("clang")), "-D__clang_analyzer__"]
     command += [*compiler_flags(batch), "-M", "-xc++", "-"]
     rule = subprocess.check_output(command, input=joined(unit_of(batch)), encoding="utf-8",
                                    stderr=subprocess.DEVNULL)
@@ -189,7 +183,7 @@ def run_clang_tidy(batch: Batch, checks: str) -> set[Line]:
     with tempfile.TemporaryDirectory() as scratch:
         unit = Path(scratch, "batch.cc").resolve()
         unit.write_text(joined(lines), encoding="utf-8")
-        command = ["clang-tidy", "--quiet", "--config-file=.clang-tidy", "--header-filter=.*"]
+        command = [TIDY, "--quiet", "--config-file=.clang-tidy", "--header-filter=.*"]
         command += [f"--checks={checks}", "--warnings-as-errors=-*", str(unit), "--"]
         command += compiler_flags(batch)
         done = subprocess.run(command, capture_output=True, encoding="utf-8")
@@ -220,7 +214,7 @@ def findings_in(batch: Batch, checks: str, covered: set[Path]) -> set[Line]:
         return not findings
 
     def inputs() -> verdicts.Inputs:
-        yield from verdicts.tool("clang-tidy", "--version")
+        yield from verdicts.tool(TIDY, "--version")
         yield from (checks, *compiler_flags(batch))
         yield from (Path(__file__).resolve(), Path(".clang-tidy"))
         for file in (*batch.files, *headers_of(batch)):
@@ -263,8 +257,6 @@ def check_cpp(new: set[Path], analyze: bool, only: list[Path]) -> bool:
         if not batches:
             raise LintError("none of these paths has C++ that is checked")
     changes = []  # to the checks of .clang-tidy
-    if b"version 14." not in subprocess.check_output(["clang-tidy", "--version"]):
-        changes += [f"-{check}" for check in ONLY_IN_VERSION_14]
     if not analyze:  # the compiler finds the same names, and the check takes a seventh of the time
         changes += ["-bugprone-reserved-identifier", "clang-diagnostic-reserved-*"]
 

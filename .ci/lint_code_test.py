@@ -124,7 +124,7 @@ class LintCodeTest(unittest.TestCase):
 
     def test_a_linter_that_is_missing_or_crashes_fails(self) -> None:
         self.write("tools/new.py", "print()\n")
-        checks = {"clang-tidy": "tidy", "luacheck": "lua", "ruff": "python", "mypy": "python"}
+        checks = {"clang-tidy-22": "tidy", "luacheck": "lua", "ruff": "python", "mypy": "python"}
         programs = self.root / "build/bin"
         programs.mkdir(parents=True)
         (programs / "git").symlink_to(shutil.which("git"))

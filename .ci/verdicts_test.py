@@ -86,8 +86,8 @@ class Tidy(Case):
 
     def setUp(self) -> None:
         super().setUp()
-        self.stand_in("clang-tidy")
-        (self.scratch / "bin/clang").symlink_to(program("clang-tidy").with_name("clang"))
+        self.stand_in("clang-tidy-22")
+        (self.scratch / "bin/clang").symlink_to(program("clang-tidy-22").with_name("clang"))
         self.append(".clang-tidy")
         self.append("lib/a.cc", '#include "old.h"\n#include <outer.h>\n')
         self.append("../system/outer.h", "#include <in ner.h>\n")
@@ -104,7 +104,7 @@ class Tidy(Case):
         hides_a_header = "build/outer.h"
         self.expect_inputs("lib/a.cc", "lib/new.h", "tests/old.h", "../system/in ner.h",
                            hides_a_header, ".clang-tidy", ".ci/lint_code.py",
-                           "../bin/clang-tidy", "../bin/clang-tidy.version")
+                           "../bin/clang-tidy-22", "../bin/clang-tidy-22.version")
         self.flags = "-DOTHER"
         self.assertTrue(self.runs())
 

@@ -1,6 +1,6 @@
 # Finds the libraries that redlock needs: for its own build, and for find_package(redlock), which
 # links a static library with them. Both builds install this file.
-cmake_policy(VERSION 3.16...3.22)
+cmake_policy(VERSION 3.16...4.4)
 
 # The arguments that confine a search to the places that the user or a package manager has named.
 set(_redlock_named_places NO_CMAKE_SYSTEM_PATH NO_SYSTEM_ENVIRONMENT_PATH)

@@ -77,11 +77,11 @@ sets_of() {
       subproject) echo git meson ;;
       conan) echo ca-certificates python3 python3-venv ;;
       python) echo g++ git python3-dev python3-venv libhiredis-dev libuv1-dev libssl-dev ;;
-      python-asan) echo clang-19 libclang-rt-19-dev llvm-19 ;;  # llvm-19 has the symbolizer
+      python-asan) echo clang-22 libclang-rt-22-dev llvm-22 ;;  # llvm-22 has the symbolizer
       vcpkg) echo curl git tar unzip zip ;;
-      libcxx) echo clang-19 libc++-19-dev libc++abi-19-dev ;;
-      meson) echo meson clang binutils dpkg-dev ;;
-      fuzz) echo clang libclang-rt-dev ;;
+      libcxx) echo clang-22 libc++-22-dev libc++abi-22-dev ;;
+      meson) echo meson clang-22 binutils dpkg-dev ;;
+      fuzz) echo clang-22 libclang-rt-22-dev ;;
       bench) echo libbenchmark-dev python3 ;;
       peers)
         # Debian's npm conflicts with a Node.js from elsewhere.
@@ -106,7 +106,7 @@ sets_of() {
       api-docs) echo doxygen python3 ;;
       lint)
         sets_of api-docs
-        echo clang-tidy shellcheck git lua-check mypy python3 python3-venv
+        echo clang-tidy-22 shellcheck git lua-check mypy python3 python3-venv
         echo libpq-dev  # for clang-tidy on docs/examples/data
         ;;
       macos) sets_of testing && echo libasio-dev binutils python3 python3-venv ;;

@@ -17,10 +17,6 @@
 namespace redlock::protocol {
 namespace {
 
-bool contains(std::string_view text, std::string_view part) noexcept {
-  return text.find(part) != std::string_view::npos;
-}
-
 // The first word, if it consists of capital letters; otherwise empty.
 std::string_view leading_code(std::string_view text) noexcept {
   const std::string_view word = text.substr(0, text.find(' '));
@@ -61,7 +57,7 @@ constexpr std::array<known_error, 18> denials{{
 }};
 
 node_trouble denial_in(std::string_view error) noexcept {
-  const auto is_in_error = [error](const known_error& e) { return contains(error, e.part); };
+  const auto is_in_error = [error](const known_error& e) { return error.contains(e.part); };
   const auto* const found = std::ranges::find_if(denials, is_in_error);
   return found != denials.end() ? found->kind : node_trouble::unknown;
 }
@@ -70,7 +66,7 @@ constexpr std::string_view script_location = "@user_script:";
 
 // Redis 6.2: "ERR Error running script (call to f_…): @user_script:4: @user_script: 4: -OOM …"
 bool is_wrapped(std::string_view error) noexcept {
-  return (error.starts_with("ERR Error running script") && contains(error, script_location)) ||
+  return (error.starts_with("ERR Error running script") && error.contains(script_location)) ||
          error.starts_with(script_location);
 }
 
@@ -83,7 +79,7 @@ std::string_view unwrapped(std::string_view error) noexcept {
 }  // namespace
 
 answer classify_error(std::string_view error) noexcept {
-  if (contains(error, "READONLY")) return answer::replica;
+  if (error.contains("READONLY")) return answer::replica;
   return denial_in(error) != node_trouble::unknown ? answer::denied : answer::error;
 }
 
@@ -96,16 +92,16 @@ node_trouble trouble_of(std::string_view error) noexcept {
   if (code == "BUSY") return node_trouble::busy_script;
   if (code == "LOADING") return node_trouble::loading;
   if (code == "ASK" || code == "TRYAGAIN") return node_trouble::slot_moves;
-  if (contains(error, "during rehashing of slot")) return node_trouble::slot_moves;
-  if (contains(error, "while the cluster is down")) return node_trouble::cluster_down;
-  if (contains(error, "max number of clients")) return node_trouble::max_clients;
-  if (contains(error, "number of arguments for 'auth'")) return node_trouble::too_old;
+  if (error.contains("during rehashing of slot")) return node_trouble::slot_moves;
+  if (error.contains("while the cluster is down")) return node_trouble::cluster_down;
+  if (error.contains("max number of clients")) return node_trouble::max_clients;
+  if (error.contains("number of arguments for 'auth'")) return node_trouble::too_old;
   return denial_in(error);
 }
 
 node_trouble local_trouble(std::string_view error, node_trouble otherwise) {
   const auto says = [error](int code) {
-    return contains(error, std::generic_category().message(code));
+    return error.contains(std::generic_category().message(code));
   };
   return says(EMFILE) && !says(ENFILE) ? node_trouble::no_descriptor : otherwise;
 }
@@ -113,17 +109,17 @@ node_trouble local_trouble(std::string_view error, node_trouble otherwise) {
 bool refuses_writes(std::string_view error) noexcept {
   const node_trouble t = trouble_of(error);
   // CLUSTERDOWN can also say that one slot has no master.
-  if (t == node_trouble::cluster_down) return contains(error, "cluster is down");
+  if (t == node_trouble::cluster_down) return error.contains("cluster is down");
   return t == node_trouble::memory || t == node_trouble::persistence ||
          t == node_trouble::replicas || t == node_trouble::busy_script ||
          t == node_trouble::loading;
 }
 
 std::string_view plain_error(std::string_view error) noexcept {
-  if (trouble_of(error) == node_trouble::unknown && !contains(error, "READONLY")) return error;
+  if (trouble_of(error) == node_trouble::unknown && !error.contains("READONLY")) return error;
   error = unwrapped(error.substr(0, error.find_last_not_of("\r\n ") + 1));
   // Redis 7: "OOM … script: DIGEST, on @user_script:4." Valkey 9.1 has no digest.
-  if (contains(error, " on @user_script:")) error = error.substr(0, error.rfind(" script: "));
+  if (error.contains(" on @user_script:")) error = error.substr(0, error.rfind(" script: "));
   error = error.substr(0, error.find(", with args beginning with"));
   const std::string_view code = leading_code(error);
   return code == "MISCONF" || code == "DENIED" ? error.substr(0, error.find(". ")) : error;
@@ -132,11 +128,11 @@ std::string_view plain_error(std::string_view error) noexcept {
 std::string name_command(std::string_view error, std::string_view script) {
   std::string named(error);
   const bool lacks_name =
-      contains(error, "this command or subcommand") || contains(error, "command called from");
-  if (!lacks_name || !contains(error, script_location)) return named;
+      error.contains("this command or subcommand") || error.contains("command called from");
+  if (!lacks_name || !error.contains(script_location)) return named;
   const std::string_view place = error.substr(error.find(script_location) + script_location.size());
   int line = util::number_in<int>(place.substr(0, place.find_first_of(":."))).value_or(0);
-  for (; line > 1 && contains(script, "\n"); --line) script.remove_prefix(script.find('\n') + 1);
+  for (; line > 1 && script.contains("\n"); --line) script.remove_prefix(script.find('\n') + 1);
   script = script.substr(0, script.find('\n'));
   constexpr std::string_view call = "redis.call('";
   const std::size_t at = script.find(call);
@@ -148,13 +144,13 @@ std::string name_command(std::string_view error, std::string_view script) {
 }
 
 bool denies_key(std::string_view error) noexcept {
-  return denial_in(error) == node_trouble::permission && contains(error, " access ") &&
-         contains(error, " key");
+  return denial_in(error) == node_trouble::permission && error.contains(" access ") &&
+         error.contains(" key");
 }
 
 bool rejects_credentials(std::string_view error) noexcept {
-  return contains(error, "WRONGPASS") || contains(error, "NOAUTH") ||
-         contains(error, "invalid password");
+  return error.contains("WRONGPASS") || error.contains("NOAUTH") ||
+         error.contains("invalid password");
 }
 
 std::string_view code_of_error(std::string_view error) noexcept {
@@ -162,7 +158,7 @@ std::string_view code_of_error(std::string_view error) noexcept {
   return code.empty() && is_wrapped(error) ? "ERR" : code;
 }
 
-bool is_wrong_type(std::string_view error) noexcept { return contains(error, "WRONGTYPE"); }
+bool is_wrong_type(std::string_view error) noexcept { return error.contains("WRONGTYPE"); }
 
 std::string_view password_hint(std::string_view password) noexcept {
   if (util::trailing_blank(password) != 0)
@@ -174,24 +170,24 @@ std::string_view password_hint(std::string_view password) noexcept {
       util::leading_quote(password.substr(password.size() - n)) == n) {
     return "quotes around a password count as part of it";
   }
-  if (password.find('\0') != password.npos) return "the password may be UTF-16: save it as UTF-8";
+  if (password.contains('\0')) return "the password may be UTF-16: save it as UTF-8";
   return {};
 }
 
 std::string explain_auth(std::string_view error, std::string_view hint) {
   std::string why = "refused";
-  if (contains(error, "WRONGPASS") || contains(error, "invalid password")) {
+  if (error.contains("WRONGPASS") || error.contains("invalid password")) {
     why = "wrong user name or password, or a disabled user";
-  } else if (contains(error, "protected mode")) {  // its text also says "no password is set"
+  } else if (error.contains("protected mode")) {  // its text also says "no password is set"
     why = "the server is in protected mode, and takes no client from another machine";
-  } else if (contains(error, "without any password") || contains(error, "no password is set")) {
+  } else if (error.contains("without any password") || error.contains("no password is set")) {
     why = "a password is given, and the server has none";
-  } else if (contains(error, "unknown command")) {
-    const bool has_header = contains(error.substr(0, error.find(',')), "PROXY");
+  } else if (error.contains("unknown command")) {
+    const bool has_header = error.substr(0, error.find(',')).contains("PROXY");
     why = has_header ? "the server got a PROXY header" : "the server does not know AUTH";
-  } else if (contains(error, "max number of clients")) {
+  } else if (error.contains("max number of clients")) {
     why = "the server has its max number of clients";
-  } else if (contains(error, "wrong number of arguments")) {
+  } else if (error.contains("wrong number of arguments")) {
     why = "the server knows no user names, and so is older than Redis 6";
   }
   const std::string_view code = leading_code(error);
@@ -207,8 +203,8 @@ bool is_unknown_script(const redisReply& reply) noexcept {
 bool lacks_evalsha(const redisReply& reply) noexcept {
   const std::string_view said = text_of(reply);
   if (reply.type != REDIS_REPLY_ERROR) return false;
-  if (said.starts_with("NOPERM")) return contains(said, "to run the 'evalsha' command");
-  return contains(said, "unknown command") && contains(said.substr(0, said.find(',')), "EVALSHA");
+  if (said.starts_with("NOPERM")) return said.contains("to run the 'evalsha' command");
+  return said.contains("unknown command") && said.substr(0, said.find(',')).contains("EVALSHA");
 }
 
 bool rejects_keys(const redisReply& reply) noexcept {
@@ -227,9 +223,9 @@ bool is_transient(const redisReply& reply) noexcept {
 bool is_redirection(const redisReply& reply) noexcept {
   if (reply.type != REDIS_REPLY_ERROR) return false;
   return has_code(reply, {"MOVED", "ASK", "TRYAGAIN", "CLUSTERDOWN"}) ||
-         contains(text_of(reply), "non local key in a cluster node") ||
-         contains(text_of(reply), "while the cluster is down") ||
-         contains(text_of(reply), "during rehashing of slot");
+         text_of(reply).contains("non local key in a cluster node") ||
+         text_of(reply).contains("while the cluster is down") ||
+         text_of(reply).contains("during rehashing of slot");
 }
 
 bool is_denied(const redisReply& reply) noexcept {

@@ -109,7 +109,7 @@ void stamp_setup::on_reply(const redisReply& reply, core::time_point now) {
       if (is_error) result_.on_error(reply);
       return;
     case step::flushes:
-      if (!is_error && text.find("script|flush") != text.npos) may_backdate_ = false;
+      if (!is_error && text.contains("script|flush")) may_backdate_ = false;
       return;
     case step::trial_load:
       if (is_error) may_backdate_ = false;

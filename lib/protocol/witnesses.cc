@@ -101,7 +101,7 @@ bool assign_slots(std::string_view ranges, core::term owner, std::span<const cor
 }  // namespace
 
 bool is_numeric_host(std::string_view host) noexcept {
-  return host.find(':') != host.npos || host.find_first_not_of("0123456789.") == host.npos;
+  return host.contains(':') || host.find_first_not_of("0123456789.") == host.npos;
 }
 
 void topology_report::set_sentinel(std::uint64_t id, const server_address& asked,

@@ -22,9 +22,7 @@ add_dependencies(unit plain_api_test)
 add_test(NAME plain_api_test COMMAND plain_api_test)
 set_tests_properties(plain_api_test PROPERTIES LABELS unit TIMEOUT 60)
 
-# std::expected needs C++23.
 add_executable(adapters_test adapters_test.cc)
-set_target_properties(adapters_test PROPERTIES CXX_STANDARD 23 CXX_STANDARD_REQUIRED OFF)
 target_compile_options(adapters_test PRIVATE -O0)
 target_link_libraries(adapters_test PRIVATE redlock::redlock redlock_flags)
 add_dependencies(unit adapters_test)
@@ -44,7 +42,7 @@ endif()
 if(NOT REDLOCK_SANITIZE)
   set(compile_test ${CMAKE_CURRENT_SOURCE_DIR}/compile_test.sh)
   add_test(NAME api_compile_test COMMAND ${compile_test} ${CMAKE_CXX_COMPILER})
-  add_test(NAME api_compile_test_clang COMMAND ${compile_test} clang++)
+  add_test(NAME api_compile_test_clang COMMAND ${compile_test} clang++-22)
   set_tests_properties(api_compile_test api_compile_test_clang
     PROPERTIES LABELS consumer TIMEOUT 300 SKIP_RETURN_CODE 77)
   add_executable(own_operators own_operators.cc)

@@ -1,6 +1,6 @@
 # Which installed versions find_package(redlock VERSION) accepts. CMake and Meson install the
 # version file from the same template.
-cmake_minimum_required(VERSION 3.22)
+cmake_minimum_required(VERSION 3.25...4.4)
 
 function(expect found installed)  # followed by the arguments of find_package
   set(REDLOCK_VERSION ${installed})

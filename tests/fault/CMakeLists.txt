@@ -4,7 +4,7 @@
 add_library(clock_shim SHARED clock_shim.cc)
 add_library(tls_server_shim SHARED accept_shim.cc clock_shim.cc)
 foreach(shim clock_shim tls_server_shim)
-  target_compile_features(${shim} PRIVATE cxx_std_20)
+  target_compile_features(${shim} PRIVATE cxx_std_23)
   target_compile_options(${shim} PRIVATE -Wall -Wextra -Wconversion -Wshadow -Werror)
 endforeach()
 

@@ -157,14 +157,13 @@ TEST(connections_cut_at_any_moment, leave_no_key_and_no_call_without_an_end) {
   paths ways(nodes);
   connected_manager locks(ways.options({.node_timeout = 200ms}));
   std::mt19937 random(7);
-  int granted = 0;
   for (int i = 0; i < 60; ++i) {
     pending<lease> op(locks.acquire_async("r" + std::to_string(i), {.ttl = 60s}));
     const auto cut_at = clock::now() + std::chrono::microseconds(random() % 1000);
     EXPECT_TRUE(eventually([&] { return clock::now() >= cut_at; }));
     ways[random() % 3].cut();
     ways[random() % 3].cut();
-    granted += was_granted(op.take()) ? 1 : 0;
+    static_cast<void>(op.take());  // Either outcome is right.
   }
   EXPECT_TRUE(all_up(locks));
   EXPECT_TRUE(nodes.become_empty()) << nodes.keys();

@@ -22,7 +22,7 @@ fail() {
 mkdir parent
 touch parent/main.cc
 cat >parent/CMakeLists.txt <<END
-cmake_minimum_required(VERSION 3.22)
+cmake_minimum_required(VERSION 3.25...4.4)
 project(parent LANGUAGES CXX)
 include($work/prelude.cmake)
 add_subdirectory($source redlock)

@@ -1,6 +1,6 @@
 #!/bin/bash
 # parent_test.sh cmake|meson: as a subproject, the library is compiled in the units of its own build,
-# and with exceptions, RTTI and C++20 whatever the parent has set. With CMake, every unit has the
+# and with exceptions, RTTI and C++23 whatever the parent has set. With CMake, every unit has the
 # level of optimisation that was asked for. It only preprocesses.
 set -euo pipefail
 system=${1:?usage: parent_test.sh cmake|meson}
@@ -20,7 +20,7 @@ fail() {
 }
 
 cat >probe.cc <<'END'
-#if !defined(__cpp_exceptions) || !defined(__cpp_rtti) || __cplusplus <= 201703L
+#if !defined(__cpp_exceptions) || !defined(__cpp_rtti) || __cplusplus <= 202002L
 #error
 #endif
 END
@@ -47,7 +47,7 @@ with_cmake() {  # SOURCE TREE OPTION…
 }
 
 cmake_parent() {  # LINE OPTION…
-  printf '%s\n' 'cmake_minimum_required(VERSION 3.22)' 'project(parent LANGUAGES CXX)' "$1" \
+  printf '%s\n' 'cmake_minimum_required(VERSION 3.25...4.4)' 'project(parent LANGUAGES CXX)' "$1" \
     "add_subdirectory($source redlock)" >parent/CMakeLists.txt
   with_cmake parent tree "${@:2}"
   has_its_language "$*" tree

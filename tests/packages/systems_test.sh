@@ -48,7 +48,7 @@ if grep -rE 'private_lua\.sh.*objcopy' darwin >log; then fail "macOS needs objco
 # The package names the file that the build makes.
 mkdir consumer
 cat >consumer/CMakeLists.txt <<END
-cmake_minimum_required(VERSION 3.22)
+cmake_minimum_required(VERSION 3.25...4.4)
 project(consumer LANGUAGES NONE)
 add_library(redlock::redlock INTERFACE IMPORTED)
 include($source/lib/c/redlockC.cmake)

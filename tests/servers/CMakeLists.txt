@@ -5,7 +5,7 @@ endif()
 
 # The server loads this library, so it gets no sanitizer.
 add_library(sync_shim SHARED sync_shim.cc)
-target_compile_features(sync_shim PRIVATE cxx_std_20)
+target_compile_features(sync_shim PRIVATE cxx_std_23)
 target_compile_options(sync_shim PRIVATE -Wall -Wextra -Wconversion -Wshadow -Werror)
 add_dependencies(live redlock_tool sync_shim)
 

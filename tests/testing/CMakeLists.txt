@@ -38,7 +38,7 @@ redlock_test(scripts_test SOURCES scripts_test.cc queue_scripts_test.cc large_ha
   LINK redlock::testing PkgConfig::hiredis LABEL ${unit_unless_sanitized})
 
 add_library(frozen_clock SHARED ../fault/clock_shim.cc)
-target_compile_features(frozen_clock PRIVATE cxx_std_20)
+target_compile_features(frozen_clock PRIVATE cxx_std_23)
 target_compile_definitions(frozen_clock PRIVATE REDLOCK_CLOCK_IS_FROZEN)
 redlock_test(differential_test SOURCES differential_test.cc node_pair.cc
   LINK redlock::testing live_fixture PkgConfig::hiredis LABEL live)

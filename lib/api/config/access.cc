@@ -43,7 +43,7 @@ result<void> check_tls(const tls_names& names, const tls_options& tls, bool is_u
     return failure(errc::invalid_argument,
                    names.key_file.text() + " needs " + names.certificate_file.text());
   }
-  if (tls.server_name.find('\0') != std::string::npos) {
+  if (tls.server_name.contains('\0')) {
     return failure(errc::invalid_argument, names.server_name.text() + " has a zero byte");
   }
   // The name would be sent to the server in plain text, and shown when it does not match.

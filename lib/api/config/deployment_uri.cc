@@ -33,7 +33,7 @@ std::string translate_query(std::string_view query, topology& kind) {
       meaning = parameter::master;
     }
     const bool is_about_servers = meaning == parameter::address || meaning == parameter::topology;
-    if (meaning == parameter::master || (is_about_servers && name.find("sentinel") != name.npos)) {
+    if (meaning == parameter::master || (is_about_servers && name.contains("sentinel"))) {
       kind = topology::sentinel;
     } else if (kind == topology::standalone &&
                (meaning == parameter::address || meaning == parameter::votes ||
@@ -65,8 +65,8 @@ endpoint translate(std::string_view uri) {
   std::string ours = scheme.ends_with("s://") && scheme != "redis://" ? "rediss" : "redis";
   ours += kind == topology::sentinel ? "+sentinel://" : "+cluster://";
   // With a password parameter, go-redis takes the login before the '@' for that of the Sentinels.
-  const bool has_sentinel_login = has_two_logins && kind == topology::sentinel &&
-                                  query.find("sentinel_password=") == query.npos;
+  const bool has_sentinel_login =
+      has_two_logins && kind == topology::sentinel && !query.contains("sentinel_password=");
   if (has_sentinel_login) address.remove_prefix(address.rfind('@') + 1);
   endpoint e = parse_incomplete_uri(ours.append(address).append("?").append(query));
   if (has_sentinel_login) e.sentinel_password = "set";

@@ -120,7 +120,7 @@ void parse_host(endpoint& e, std::string_view rest, bool has_scheme) {
 
 // Other clients list the Sentinels or seeds with commas.
 void parse_hosts(endpoint& e, std::string_view list, bool has_scheme) {
-  if (e.topology == topology::standalone || list.find(',') == list.npos) {
+  if (e.topology == topology::standalone || !list.contains(',')) {
     return parse_host(e, list, has_scheme);
   }
   if (list.ends_with(',')) reject_uri("the host is missing after a comma");
@@ -140,7 +140,7 @@ std::string_view take_group(endpoint& e, std::string_view path) {
   std::string_view group = path;
   std::string_view database = take_after(group, '/');
   if (is_number(group)) std::swap(group, database);
-  if (is_number(group) || !is_number(database) || group.find('/') != group.npos) {
+  if (is_number(group) || !is_number(database) || group.contains('/')) {
     reject_uri("the path must be /GROUP, /DB or /GROUP/DB; ?master=GROUP takes any name");
   }
   e.master_name = percent_decode(group, "group name");
@@ -153,7 +153,7 @@ void parse_redis(endpoint& e, std::string_view rest, bool has_scheme) {
       at != rest.npos && !detail::has_known_parameter(rest.substr(0, at))) {
     reject_slash();
   }
-  if (rest.find('#') != rest.npos && detail::has_password_parameter(rest)) {
+  if (rest.contains('#') && detail::has_password_parameter(rest)) {
     reject_uri("percent-encode '#' in a password as %23");
   }
   const std::string_view fragment = take_after(rest, '#');
@@ -186,7 +186,7 @@ void parse_redis(endpoint& e, std::string_view rest, bool has_scheme) {
 void parse_unix(endpoint& e, std::string_view rest, bool has_authority) {
   if (has_authority) {
     parse_credentials(e, rest);
-    if (!rest.starts_with('/') && rest.find('@') != rest.npos) reject_slash();
+    if (!rest.starts_with('/') && rest.contains('@')) reject_slash();
   }
   const std::string_view query = take_after(rest, '?');
   e.unix_path = percent_decode(rest, "path");
@@ -197,7 +197,7 @@ void parse_unix(endpoint& e, std::string_view rest, bool has_authority) {
     reject_uri("the path of a unix socket must be at most 107 bytes long, but is " +
                std::to_string(e.unix_path.size()) + " bytes long");
   }
-  if (e.unix_path.find('\0') != std::string::npos) reject_uri("the path has a zero byte in it");
+  if (e.unix_path.contains('\0')) reject_uri("the path has a zero byte in it");
   detail::apply_parameters(e, query, {});
 }
 
@@ -228,7 +228,7 @@ bool scheme_uses_tls(const std::string& prefix) {
                              "ssl://", "valkey+ssl://", "valkey+tls://"}) {
     if (prefix == secure) return true;
   }
-  if (prefix.find("sentinel") != prefix.npos || prefix.find("cluster") != prefix.npos) {
+  if (prefix.contains("sentinel") || prefix.contains("cluster")) {
     reject_uri(detail::topology_forms);
   }
   if (prefix.starts_with("http")) {
@@ -256,7 +256,7 @@ endpoint detail::parse_uri(std::string_view uri) {
 
 endpoint detail::parse_incomplete_uri(std::string_view uri) {
   for (std::size_t i = 1; i < uri.size(); ++i) {
-    if (std::string_view(" \t\r\n,;|").find(uri[i - 1]) != uri.npos &&
+    if (std::string_view(" \t\r\n,;|").contains(uri[i - 1]) &&
         !detail::scheme_prefix(uri.substr(i)).empty()) {
       reject_uri("there are several: separate nodes by commas, each a URI of its own");
     }
@@ -268,7 +268,7 @@ endpoint detail::parse_incomplete_uri(std::string_view uri) {
     parse_redis(e, uri.substr(2), false);
   } else if (uri.starts_with('/') || detail::has_socket_scheme(uri)) {
     parse_unix(e, rest, prefix.ends_with("//"));
-  } else if (prefix.empty() && uri.find("://") != uri.npos) {
+  } else if (prefix.empty() && uri.contains("://")) {
     reject_uri("it must start with redis://, rediss:// or unix:");
   } else {
     std::string scheme = util::lower_case(prefix);
@@ -319,7 +319,7 @@ std::string endpoint::name() const {
 }
 
 std::string server_address::name() const {
-  const bool v6 = host.find(':') != std::string::npos;
+  const bool v6 = host.contains(':');
   return (v6 ? "[" + host + "]" : host) + ":" + std::to_string(port);
 }
 

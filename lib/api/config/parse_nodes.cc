@@ -266,8 +266,7 @@ std::string_view without_comment(std::string_view text) {
 
 std::vector<node_entry> detail::parse_entries(std::string_view list) {
   // A shell that reads a UTF-16 file into a variable drops the zero bytes and keeps the mark.
-  if ((list.starts_with("\xFF\xFE") || list.starts_with("\xFE\xFF")) &&
-      list.find('\0') == list.npos) {
+  if ((list.starts_with("\xFF\xFE") || list.starts_with("\xFE\xFF")) && !list.contains('\0')) {
     list.remove_prefix(2);
   }
   const std::string text(without_comment(platform::uv::to_utf8(list)));

@@ -16,7 +16,7 @@ namespace {
 // value or a description of the key, and only a value with an '@' can be one of our tokens.
 bool shows_token(const node_answer& n) noexcept {
   return (n.answer == answer::refused && !n.text.empty()) ||
-         (n.answer == answer::foreign && n.text.find('@') != std::string::npos);
+         (n.answer == answer::foreign && n.text.contains('@'));
 }
 
 answer_group group_of(const node_answer& n) {

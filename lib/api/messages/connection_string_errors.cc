@@ -37,8 +37,7 @@ struct translation {
   }
 
   void add_address(std::string_view text) {
-    const bool is_bare_ipv6 =
-        text.find("::") != text.npos && text.find_first_of("[/@") == text.npos;
+    const bool is_bare_ipv6 = text.contains("::") && text.find_first_of("[/@") == text.npos;
     auto found = try_uri(is_bare_ipv6 ? std::string("[").append(text) + "]" : std::string(text));
     if (!address) {
       address = std::move(found);
@@ -49,7 +48,7 @@ struct translation {
 
   // `name`: the setting's, with its qualifiers, in lower case.
   void add_named(const std::string& name, parameter kind, std::string_view value) {
-    const bool is_sentinel = name.find("sentinel") != name.npos;
+    const bool is_sentinel = name.contains("sentinel");
     if (kind == parameter::master) {
       deployment.topology = topology::sentinel;
       deployment.master_name = value;
@@ -133,7 +132,7 @@ word_list split_words(std::string_view text, std::string_view separators) {
   std::size_t begin = 0;
   char quote = 0;
   for (std::size_t i = 0; i <= text.size(); ++i) {
-    if (i == text.size() || (quote == 0 && separators.find(text[i]) != text.npos)) {
+    if (i == text.size() || (quote == 0 && separators.contains(text[i]))) {
       const std::string_view word = util::trim_blanks(text.substr(begin, i - begin));
       if (!word.empty()) words.push_back(word);
       begin = i + 1;
@@ -156,7 +155,7 @@ std::optional<parameter> setting_in(std::string_view word) {
   std::string name = util::lower_case(util::trim_blanks(word.substr(0, equals)));
   if (equals == word.npos || name.find_first_of("/?@,; \t") != name.npos) return {};
   if (name.ends_with(".enabled")) name.resize(name.rfind('.'));
-  if (name.find(':') != name.npos && !name.starts_with("jdbc:")) return {};
+  if (name.contains(':') && !name.starts_with("jdbc:")) return {};
   std::string bare = name;
   std::erase_if(bare, [](char c) { return c == '.' || c == '_' || c == '-'; });
   for (const char* const list : {"sentinelnodes", "sentinelhosts", "sentinels", "clusternodes"}) {
@@ -204,7 +203,7 @@ word_list split_settings(std::string_view text, bool has_password) {
 
 // The first word without what names the whole string: "jdbc:" or "ConnectionStrings__Redis=".
 std::string_view without_label(std::string_view word) {
-  if (word.starts_with("jdbc:") && word.find("://") != word.npos) return word.substr(5);
+  if (word.starts_with("jdbc:") && word.contains("://")) return word.substr(5);
   if (setting_in(word) != parameter::unknown) return word;
   const std::string name = util::lower_case(word.substr(0, word.find('=')));
   const bool is_label =
@@ -269,7 +268,7 @@ std::optional<parameter> cli_value_of(std::string_view flag) {
     if (const auto kind = cli_value_of(flag); kind && i + 1 < words.size()) {
       has_host = has_host || kind == parameter::host;
       t.add(*kind, unquoted(words[++i]));
-    } else if (flag.find('@') != flag.npos) {
+    } else if (flag.contains('@')) {
       is_cut = true;
     } else if (flag == "--tls") {
       t.tls = true;
@@ -296,7 +295,7 @@ void reject_wrapped_uri(std::string_view text) {
   const std::string before = util::lower_case(text.substr(0, std::min(begin, mark)));
   const std::size_t last = before.find_last_not_of(" \t'\"");
   if (mark == 0 || last == before.npos || before.find_first_of("@,;/") != before.npos ||
-      std::string_view("=:(").find(before[last]) == before.npos) {
+      !std::string_view("=:(").contains(before[last])) {
     return;
   }
   std::string_view uri = util::trim_blanks(text.substr(begin));
@@ -325,7 +324,7 @@ void reject_foreign_address(std::string_view text) {
   text = unquoted(text);
   reject_wrapped_uri(text);
   // With credentials, what looks like a setting may be a part of the password.
-  if (text.find('@') != text.npos || has_password_parameter(text)) return;
+  if (text.contains('@') || has_password_parameter(text)) return;
   if (const word_list parts = split_settings(text, false); !parts.empty()) reject_settings(parts);
 }
 

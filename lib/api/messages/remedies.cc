@@ -12,7 +12,7 @@ namespace {
 advice order(std::string text) { return {.text = std::move(text), .is_order = true}; }
 
 advice likely(const std::string& causes) {
-  const bool has_several = causes.find(',') != causes.npos;
+  const bool has_several = causes.contains(',');
   return {(has_several ? "likely causes: " : "likely cause: ") + causes};
 }
 

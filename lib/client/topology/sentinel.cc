@@ -15,8 +15,7 @@ namespace {
 
 // True if the Sentinel denies or lacks the command. Asking again would only fill its ACL log.
 bool is_permanent_denial(const redisReply& reply) noexcept {
-  return protocol::is_denied(reply) ||
-         protocol::text_of(reply).find("subcommand") != std::string_view::npos;
+  return protocol::is_denied(reply) || protocol::text_of(reply).contains("subcommand");
 }
 
 class sentinel_witness final : public witness_link {

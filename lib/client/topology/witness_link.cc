@@ -188,7 +188,7 @@ protocol::connect_error witness_link::explain(const std::string& command,
                                               const redisReply& error) const {
   if (error.type != REDIS_REPLY_ERROR) return {"its reply to " + command + " is malformed"};
   const auto says = [text = protocol::text_of(error)](std::string_view part) {
-    return text.find(part) != text.npos;
+    return text.contains(part);
   };
   if (says("No such master")) {
     return {"it monitors no group named '" + listed().master_name + "'", answer::denied,

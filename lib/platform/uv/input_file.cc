@@ -53,7 +53,7 @@ class open_file {
       if (count > 0) {
         const std::string_view part(buffer.data(), static_cast<std::size_t>(count));
         text += part;
-        if (extent == file_extent::first_line && part.find('\n') != part.npos) return text;
+        if (extent == file_extent::first_line && part.contains('\n')) return text;
       } else if (errno == EAGAIN) {
         pollfd readable{.fd = fd_, .events = POLLIN, .revents = 0};
         if (::poll(&readable, 1, new_writer_timeout_ms) == 0) return {};

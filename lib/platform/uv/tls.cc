@@ -131,7 +131,7 @@ stream_error explain(const SSL& session, unsigned long error) {
   }
   const std::string said = text_of(error);  // in OpenSSL's words
   return {"TLS: " + said, std::ranges::count(settings_alerts, alert) > 0,
-          said.find("certificate") != said.npos};
+          said.contains("certificate")};
 }
 
 // Names are compared with their lengths, so a zero byte in a certificate cannot shorten one.
@@ -323,7 +323,7 @@ bool is_ip_address(const std::string& host) noexcept {
 std::string canonical_server_name(std::string_view name) {
   std::string_view bare = util::trim_blanks(name);
   if (bare.starts_with('[') && bare.ends_with(']')) bare = bare.substr(1, bare.size() - 2);
-  if (bare.find(':') != bare.npos) bare = bare.substr(0, bare.find('%'));
+  if (bare.contains(':')) bare = bare.substr(0, bare.find('%'));
   if (bare.ends_with('.')) bare.remove_suffix(1);
   return util::lower_case(bare.empty() ? name : bare);
 }

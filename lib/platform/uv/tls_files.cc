@@ -111,7 +111,7 @@ class pem_file {
  public:
   explicit pem_file(const tls_files::file& of) : name_(of.name), text_(of.text) {}
 
-  bool contains(std::string_view part) const { return text_.find(part) != text_.npos; }
+  bool contains(std::string_view part) const { return text_.contains(part); }
 
   owned<BIO> open() const {
     owned<BIO> bio(BIO_new_mem_buf(text_.data(), static_cast<int>(text_.size())), BIO_free_all);

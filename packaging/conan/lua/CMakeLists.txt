@@ -1,5 +1,5 @@
 # Builds the library from the sources of Lua 5.1, which have only a Makefile.
-cmake_minimum_required(VERSION 3.22)
+cmake_minimum_required(VERSION 3.25...4.4)
 project(lua LANGUAGES C)
 
 file(GLOB sources src/l*.c)

@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.22)
+cmake_minimum_required(VERSION 3.25...4.4)
 project(test_package LANGUAGES C CXX)
 find_package(redlock CONFIG REQUIRED)
 

@@ -1,5 +1,5 @@
 # A project that uses redlock::testing: installed, or as a subproject if SOURCE is set.
-cmake_minimum_required(VERSION 3.22)
+cmake_minimum_required(VERSION 3.25...4.4)
 project(lose_lock LANGUAGES CXX)
 
 if(SOURCE)

@@ -1,5 +1,5 @@
 # A project that uses redlock: installed, or as a part of its own build. In C++20 and in C++23.
-cmake_minimum_required(VERSION 3.22)
+cmake_minimum_required(VERSION 3.25...4.4)
 project(consumer LANGUAGES CXX)
 
 set(WAY find CACHE STRING "find, fetch or subdirectory")

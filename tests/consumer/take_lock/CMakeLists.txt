@@ -1,5 +1,5 @@
 # A project that needs only the library: installed, or fetched from git if URL and COMMIT are set.
-cmake_minimum_required(VERSION 3.22)
+cmake_minimum_required(VERSION 3.25...4.4)
 project(take_lock LANGUAGES CXX)
 
 if(URL)

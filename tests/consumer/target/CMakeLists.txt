@@ -1,6 +1,6 @@
 # Writes down what find_package(redlock) gives: two installations that are alike say the same, but for
 # where they are.
-cmake_minimum_required(VERSION 3.22)
+cmake_minimum_required(VERSION 3.25...4.4)
 project(target LANGUAGES CXX)
 find_package(redlock CONFIG REQUIRED)
 

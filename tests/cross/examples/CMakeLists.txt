@@ -1,6 +1,6 @@
 # The manual's examples that need only the installed package and Asio. tests/cross/macos links them,
 # and the hosted job for macOS also runs them.
-cmake_minimum_required(VERSION 3.22)
+cmake_minimum_required(VERSION 3.25...4.4)
 project(examples C CXX)
 enable_testing()
 

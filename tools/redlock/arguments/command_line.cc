@@ -46,7 +46,7 @@ int parse_exit_code(const std::string& s) {
 
 // Whether a misplaced word could be a private key, or a connection string with a password.
 bool may_be_secret(std::string_view word) {
-  return word.find_first_of("@=") != word.npos || word.find("://") != word.npos ||
+  return word.find_first_of("@=") != word.npos || word.contains("://") ||
          detail::looks_like_key(word);
 }
 

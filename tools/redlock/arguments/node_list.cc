@@ -18,17 +18,16 @@ namespace {
 
 // The value as one URI, if its user name, password or socket path contains a comma.
 std::optional<detail::node_entry> uri_with_comma(const std::string& value) {
-  const auto has = [](const std::string& text, char c) { return text.find(c) != text.npos; };
   if (value.ends_with(',')) return {};
   try {
     detail::node_entry entry = detail::parse_entry(value);
     const endpoint& e = entry.node;
     const std::string login = e.username + e.password;
-    const bool has_scheme = value.find("://") != value.npos;
-    const bool in_login = has(login, ',') && (has_scheme || !has(login, '@'));
+    const bool has_scheme = value.contains("://");
+    const bool in_login = login.contains(',') && (has_scheme || !login.contains('@'));
     const bool in_path =
-        value.starts_with("unix:") && has(e.unix_path, ',') && !has(e.unix_path, ':');
-    if (has(value, ',') && (in_login || in_path)) return entry;
+        value.starts_with("unix:") && e.unix_path.contains(',') && !e.unix_path.contains(':');
+    if (value.contains(',') && (in_login || in_path)) return entry;
   } catch (const lock_error&) {
     // It may be a list; otherwise the list parser reports the cause.
   }

@@ -59,7 +59,7 @@ std::string start_servers(server_set& servers, const sandbox_request& r) {
 }
 
 void announce(const std::deque<server>& servers, const std::string& uris) {
-  const bool needs_quotes = uris.find('&') != std::string::npos;
+  const bool needs_quotes = uris.contains('&');
   std::string text =
       fmt::format("export {}={}\n", nodes_variable, needs_quotes ? shell_word(uris) : uris);
   std::size_t i = 0;

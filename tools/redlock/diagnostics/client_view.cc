@@ -167,7 +167,7 @@ bool has_unanswered_writes(const node_status& read, const std::vector<node_votes
 void note_denied_scripts(node_votes& n) {
   const std::size_t error = n.last_error.find("NOPERM");
   if (n.cause.scope != trouble_scope::setup || error == std::string::npos ||
-      n.last_error.find("the 'eval' command") == std::string::npos)
+      !n.last_error.contains("the 'eval' command"))
     return;
   n.state = node_state::denied;
   std::ranges::fill(n.by_lane, 0);

@@ -186,8 +186,8 @@ question last_question(const std::string& tag) {
 void take(node_report& n, const question& asked, const reply& r) {
   if (r.is != reply::type::error) {
     asked.read(n, r);
-  } else if (r.text.starts_with("NOPERM") || r.text.find(": NOPERM") != std::string::npos) {
-    const bool of_names = !asked.names.empty() && r.text.find(" to access ") != std::string::npos;
+  } else if (r.text.starts_with("NOPERM") || r.text.contains(": NOPERM")) {
+    const bool of_names = !asked.names.empty() && r.text.contains(" to access ");
     add(n.denials, {of_names ? asked.names : asked.rule, asked.purpose});
   } else if (!r.text.starts_with("NOSCRIPT") && *asked.purpose == '\0') {
     n.failures.push_back(r.text);

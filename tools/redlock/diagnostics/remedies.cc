@@ -151,9 +151,8 @@ std::string fix_for(node_trouble kind, std::string_view error, const contact& to
     return fmt::format("likely causes: a proxy without a backend, {}",
                        to.has_tls ? "a missing --tls-cert" : "a port that needs TLS (rediss)");
   }
-  const auto* const known = std::ranges::find_if(known_errors, [&](const known_error& k) {
-    return k.kind == kind && error.find(k.part) != error.npos;
-  });
+  const auto* const known = std::ranges::find_if(
+      known_errors, [&](const known_error& k) { return k.kind == kind && error.contains(k.part); });
   if (known == known_errors.end())
     return "the cause is not known; compare with " + to.client + " PING";
   return fmt::format(fmt::runtime(known->fix), to.client,

@@ -248,8 +248,8 @@ bool is_about_state(std::string_view error) noexcept {
   using enum detail::node_trouble;
   constexpr std::array states{memory,  persistence,  replicas,    busy_script,
                               loading, cluster_down, max_clients, login};
-  return std::ranges::count(states, detail::trouble_of(error)) > 0 ||
-         error.find("READONLY") != error.npos || error.find("MASTERDOWN") != error.npos;
+  return std::ranges::count(states, detail::trouble_of(error)) > 0 || error.contains("READONLY") ||
+         error.contains("MASTERDOWN");
 }
 
 void probe_server(node_report& n, detail::node_connection& to, const std::string& scratch_key) {

@@ -104,8 +104,8 @@ void ask_for_replicas(const options& o, std::size_t entry, const topology_poll& 
 bool has_no_successor(const detail::witness_poll& poll) {
   const auto is_eligible = [](const reply& row) {
     auto fields = pairs_of(row);
-    return fields["slave-priority"] != "0" && fields["flags"].find("_down") == std::string::npos &&
-           fields["flags"].find("disconnected") == std::string::npos;
+    return fields["slave-priority"] != "0" && !fields["flags"].contains("_down") &&
+           !fields["flags"].contains("disconnected");
   };
   return poll.replicas.is == reply::type::list &&
          std::ranges::none_of(poll.replicas.items, is_eligible);

@@ -32,7 +32,7 @@ save_attempt try_to_save(const options& o, std::size_t entry, const server_addre
       return {.doubt = "before Redis 7.0, only the log shows a failed write"};
     const reply said = to.ask({words{"SENTINEL", "FLUSHCONFIG"}}).front();
     if (said.is != reply::type::error) return {};
-    if (said.text.find("Failed to save") != std::string::npos) return {.has_failed = true};
+    if (said.text.contains("Failed to save")) return {.has_failed = true};
     return {.doubt = said.text.starts_with("NOPERM")
                          ? "to check that, the user needs +sentinel|flushconfig"
                          : said.text};

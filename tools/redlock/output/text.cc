@@ -105,7 +105,7 @@ std::pair<int, int> version_in(std::string_view text) noexcept {
 std::string shell_word(std::string_view text) {
   const auto is_plain = [](char c) {
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-           std::string_view("+-_./:,@%").find(c) != std::string_view::npos;
+           std::string_view("+-_./:,@%").contains(c);
   };
   if (!text.empty() && std::ranges::all_of(text, is_plain)) return std::string(text);
   std::string out = "'";
@@ -116,7 +116,7 @@ std::string shell_word(std::string_view text) {
 std::string glob_escaped(std::string_view text) {
   std::string pattern;
   for (const char c : text) {
-    if (std::string_view("*?[]\\").find(c) != text.npos) pattern += '\\';
+    if (std::string_view("*?[]\\").contains(c)) pattern += '\\';
     pattern += c;
   }
   return pattern;

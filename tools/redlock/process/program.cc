@@ -43,7 +43,7 @@ std::string search_path() {
 
 std::optional<std::string> find_program(const std::string& name) {
   if (name.empty()) return std::nullopt;
-  if (name.find('/') != std::string::npos) {
+  if (name.contains('/')) {
     const int error = check_executable(name);
     if (is_missing(error)) return std::nullopt;
     if (error != 0) refuse(name, error);

@@ -105,8 +105,7 @@ raw_reply ask(std::uint16_t port, std::string_view request, std::string_view end
   if (::send(s.fd(), request.data(), request.size(), MSG_NOSIGNAL) < 0) return {{}, true};
 
   std::string reply;
-  while (reply.find(end) == std::string::npos && reply.size() < reply_bytes_max &&
-         becomes(POLLIN)) {
+  while (!reply.contains(end) && reply.size() < reply_bytes_max && becomes(POLLIN)) {
     std::array<char, 4096> buffer;
     const ssize_t n = ::recv(s.fd(), buffer.data(), buffer.size(), 0);
     if (n <= 0) return {std::move(reply), true};
@@ -150,7 +149,7 @@ pong ping(std::uint16_t port) {
 bool answers(std::uint16_t port, pid_t pid) {
   const std::string identity = fmt::format("\r\nprocess_id:{}\r\n", pid);
   const std::string reply = ask(port, "PING\r\nINFO server\r\n", identity).text;
-  return reply.starts_with("+PONG\r\n") && reply.find(identity) != std::string::npos;
+  return reply.starts_with("+PONG\r\n") && reply.contains(identity);
 }
 
 }  // namespace redlock::tool

@@ -133,8 +133,7 @@ void server::start_elsewhere() {
   // Redis 8.12 refuses a bus without TLS unless it has this setting, which older servers reject.
   // The bus listens only on loopback.
   const std::string protection = "cluster-bus-port-protected-mode";
-  if (role_.settings.find(protection) == std::string::npos &&
-      read_file(log()).find(protection) != std::string::npos) {
+  if (!role_.settings.contains(protection) && read_file(log()).contains(protection)) {
     role_.settings += protection + " no\n";
   }
   start();

@@ -21,7 +21,7 @@ constexpr int ports_per_server = 20;
 
 [[noreturn]] void give_up(const server& s, const char* goal, const std::string& error = {}) {
   const std::string log = s.last_words();
-  if (log.find(">>> 'cluster-port") != log.npos) {  // a directive that it does not know
+  if (log.contains(">>> 'cluster-port")) {  // a directive that it does not know
     throw failed(exit_code::unavailable,
                  "the server is too old: --cluster needs Redis 7.0 or later");
   }
