@@ -5,6 +5,7 @@ Usage: redlock sandbox -- signal_test.py [unittest arguments]
 """
 
 import contextlib
+import ctypes
 import os
 import pty
 import shlex
@@ -24,6 +25,7 @@ from typing import TypeVar
 from support.signals import own_parent_of, send_signal
 
 T = TypeVar("T")
+LIBC = ctypes.CDLL(None, use_errno=True)  # Not every build of Python has the calls for a pidfd.
 SIGNALS = shlex.quote(str(Path(__file__).resolve().parents[2] / "tools/signals.sh"))
 
 # Logs the signals that it gets. It reads them in order of their numbers, so SIGRTMAX comes after
@@ -94,6 +96,13 @@ def is_gone(pid: int) -> bool:
     return not Path(f"/proc/{pid}").exists()
 
 
+def open_pidfd(pid: int) -> int:
+    handle: int = LIBC.pidfd_open(pid, 0)
+    if handle < 0:
+        raise OSError(ctypes.get_errno(), f"pidfd_open({pid})")
+    return handle
+
+
 class Case(unittest.TestCase):
     def setUp(self) -> None:
         directory = tempfile.TemporaryDirectory()
@@ -116,14 +125,13 @@ class Case(unittest.TestCase):
         """Returns the process, and the id of CMD once that is ready."""
         process = self.spawn(line)
         command = await_true(lambda: numbers_in("ready"))[0]
-        handle = os.pidfd_open(command)
+        handle = open_pidfd(command)
         self.addCleanup(self.kill, handle)
         return process, command
 
     @staticmethod
     def kill(handle: int) -> None:
-        with contextlib.suppress(ProcessLookupError):
-            signal.pidfd_send_signal(handle, signal.SIGKILL)
+        LIBC.pidfd_send_signal(handle, signal.SIGKILL, None, 0)  # The process may have ended.
         os.close(handle)
 
     def spawn_on_terminal(self, line: list[str]) -> tuple[int, int]:
@@ -132,7 +140,7 @@ class Case(unittest.TestCase):
         if leader == 0:
             os.execvp("env", ["env", "--default-signal", *line])
         self.addCleanup(os.close, terminal)
-        self.addCleanup(self.kill, os.pidfd_open(leader))
+        self.addCleanup(self.kill, open_pidfd(leader))
         os.write(terminal, b"a line\n")
         return leader, terminal
 
@@ -230,7 +238,7 @@ class Forwarding(Case):
 class Terminal(Case):
     def test_cmd_gets_the_signals_of_the_terminal_once_except_for_ctrl_z(self) -> None:
         leader, terminal = self.spawn_on_terminal([*REDIRECTED, *self.run_line(), *RECORD])
-        self.addCleanup(self.kill, os.pidfd_open(await_true(lambda: numbers_in("ready"))[0]))
+        self.addCleanup(self.kill, open_pidfd(await_true(lambda: numbers_in("ready"))[0]))
         termios.tcsetwinsize(terminal, (30, 90))
         self.assertEqual(self.copies(signal.SIGWINCH, [leader]), 1)
         os.write(terminal, b"\x1a\x03")
