@@ -8,7 +8,6 @@
 #ifdef REDLOCK_TOOLCHAIN_OK
 
 #include <chrono>
-#include <condition_variable>
 #include <cstdint>
 #include <mutex>
 #include <optional>
@@ -16,6 +15,7 @@
 #include <string>
 #include <string_view>
 
+#include "redlock/detail/condition.h"
 #include "redlock/failure.h"
 #include "redlock/lock_manager.h"
 
@@ -152,7 +152,7 @@ class REDLOCK_API mutex {
   const lock_options options_;
 
   mutable std::mutex guard_;  // of all below; never held while a node is asked or user code runs
-  std::condition_variable_any turn_ended_;
+  detail::condition turn_ended_;
   bool is_acquiring_ = false;  // a thread has the turn to wait for the lock
   bool is_locked_ = false;
   lease lease_;

@@ -8,7 +8,6 @@
 #include <utility>
 
 #include "api/config/settings.h"
-#include "api/runtime/timed_wait.h"
 #include "platform/uv/blocking_stream.h"
 #include "platform/uv/process_gate.h"
 #include "platform/uv/resolver.h"
@@ -17,6 +16,7 @@
 #include "protocol/handshake.h"
 #include "protocol/reader.h"
 #include "protocol/wire.h"
+#include "redlock/detail/condition.h"
 
 namespace redlock::detail {
 namespace {
@@ -27,7 +27,7 @@ platform::route look_up_within(nanoseconds limit, const platform::route_request&
   if (!request.credentials && !request.to.tls) return platform::uv::look_up(request);
   struct outcome {
     std::mutex mutex;
-    std::condition_variable_any changed;
+    condition changed;
     std::optional<platform::route> found;
   };
   const auto shared = std::make_shared<outcome>();
@@ -38,7 +38,7 @@ platform::route look_up_within(nanoseconds limit, const platform::route_request&
     shared->changed.notify_one();
   });
   std::unique_lock lock(shared->mutex);
-  timed_wait(shared->changed, lock, {}, limit, [&] { return shared->found.has_value(); });
+  shared->changed.wait(lock, {}, limit, [&] { return shared->found.has_value(); });
   const platform::lookup_step step = *request.progress;
   if (!shared->found && step != platform::lookup_step::name) {
     reader.detach();

@@ -56,8 +56,8 @@ endif()
 get_target_property(kind redlock TYPE)
 if(kind STREQUAL "STATIC_LIBRARY")
   redlock_test(api_parts_test
-    SOURCES lease_validity_test.cc lock_inventory_test.cc password_file_test.cc stop_signal_test.cc
-            validate_lock_test.cc validate_options_test.cc worker_test.cc
+    SOURCES condition_test.cc lease_validity_test.cc lock_inventory_test.cc password_file_test.cc
+            stop_signal_test.cc validate_lock_test.cc validate_options_test.cc worker_test.cc
     LINK redlock::redlock LABEL unit)
   set_source_files_properties(validate_options_test.cc PROPERTIES
     SKIP_UNITY_BUILD_INCLUSION ON)  # it reads like validate_lock_test.cc, with the same names

@@ -14,10 +14,10 @@ it_reads_the_system_clock_in_one_place() {
   [ "$readers" = clock.cc.o ] || complain "the time is read in:" "$readers"
 }
 
-# timed_wait.cc waits on a condition variable, which judges no lease.
+# condition.cc times the waits of threads, and judges no lease.
 it_asks_no_other_clock() {
   others=$(needs 'std::chrono::.*_clock::now\(\)|gettimeofday|time|uv_(now|hrtime|gettimeofday)' |
-    grep -vE -e ':timed_wait\.cc\.o:.*steady_clock' -e ':wall_clock\.cc\.o:.*system_clock') || true
+    grep -vE -e ':condition\.cc\.o:.*steady_clock' -e ':wall_clock\.cc\.o:.*system_clock') || true
   [ -z "$others" ] || complain "other clocks are asked:" "$others"
 }
 

@@ -2,7 +2,6 @@
 
 #include "redlock/election.h"
 
-#include <condition_variable>
 #include <utility>
 
 #include "api/config/bounds.h"
@@ -43,7 +42,7 @@ void sleep_unless_stopped(const detail::runtime& rt, nanoseconds time,
                           const std::stop_token& stop) {
   std::mutex mutex;
   std::unique_lock lock(mutex);
-  std::condition_variable_any unused;
+  detail::condition unused;
   rt.wait(unused, lock, stop, time, [] { return false; });
 }
 

@@ -65,7 +65,7 @@ void lease_state::await_stop(recipient<void> w) {
   if (w.how == delivery::waiting && runtime_->longest_wait() != wait_forever) {
     std::mutex mutex;
     std::unique_lock lock(mutex);
-    std::condition_variable_any unused;
+    condition unused;
     if (runtime_->wait(unused, lock, stop_token(), wait_forever, [] { return false; })) {
       return runtime_->deliver(w, failure(errc::would_deadlock, wait_limit_text));
     }

@@ -2,7 +2,6 @@
 
 #include <exception>
 
-#include "api/runtime/timed_wait.h"
 #include "api/runtime/virtual_platform.h"
 #include "protocol/reader.h"
 
@@ -14,15 +13,10 @@ runtime::runtime(redlock::options o, client::settings s, std::unique_ptr<platfor
       driver_(*event_loop_, std::move(s),
               options_.platform ? options_.platform->tracer() : nullptr) {}
 
-bool runtime::wait(std::condition_variable_any& changed, std::unique_lock<std::mutex>& lock,
+bool runtime::wait(condition& changed, std::unique_lock<std::mutex>& lock,
                    const std::stop_token& stop, nanoseconds limit,
                    const std::function<bool()>& done) const {
-  // The standard library adds the limit to its clock's time, which overflows after 292 years.
-  if (limit >= std::chrono::years{100}) {
-    changed.wait(lock, stop, done);
-  } else {
-    timed_wait(changed, lock, stop, limit, done);
-  }
+  changed.wait(lock, stop, limit, done);
   return false;
 }
 

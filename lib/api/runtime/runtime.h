@@ -6,7 +6,6 @@
 #define REDLOCK_LIB_API_RUNTIME_RUNTIME_H
 
 #include <atomic>
-#include <condition_variable>
 #include <functional>
 #include <memory>
 #include <mutex>
@@ -20,6 +19,7 @@
 #include "client/driver.h"
 #include "platform/virtual_loop.h"
 #include "redlock/detail/completion.h"
+#include "redlock/detail/condition.h"
 #include "redlock/operation.h"
 
 namespace redlock {
@@ -104,7 +104,7 @@ class runtime : public std::enable_shared_from_this<runtime> {
 
   // Blocks until `done`, `stop`, or the end of `limit`, which may be wait_forever. `lock` is held
   // on entry, on return, and during `done`. Returns true if longest_wait() ended the wait instead.
-  virtual bool wait(std::condition_variable_any& changed, std::unique_lock<std::mutex>& lock,
+  virtual bool wait(condition& changed, std::unique_lock<std::mutex>& lock,
                     const std::stop_token& stop, nanoseconds limit,
                     const std::function<bool()>& done) const;
 

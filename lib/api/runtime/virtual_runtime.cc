@@ -57,9 +57,8 @@ class virtual_runtime final : public runtime {
   }
 
   // The waiting thread runs the loop instead of sleeping.
-  bool wait(std::condition_variable_any& /*changed*/, std::unique_lock<std::mutex>& lock,
-            const std::stop_token& stop, nanoseconds limit,
-            const std::function<bool()>& done) const override {
+  bool wait(condition& /*changed*/, std::unique_lock<std::mutex>& lock, const std::stop_token& stop,
+            nanoseconds limit, const std::function<bool()>& done) const override {
     const clock::time_point start = now();
     const nanoseconds patience = std::min({limit, longest_wait(), platform::never - start});
     const auto is_over = [&] { return done() || stop.stop_requested(); };
