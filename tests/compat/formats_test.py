@@ -14,6 +14,7 @@ from fixtures import Master
 from support.live import ask
 
 TOOL = sys.argv.pop(1)
+STAMP = "redlock-queue:redlock-queue:db0"
 
 
 def tool(master: Master, command: str, *arguments: str) -> subprocess.CompletedProcess[str]:
@@ -79,6 +80,13 @@ class AFixture(unittest.TestCase):
 
     def test_5_hints_proposal_and_notes(self) -> None:
         self.check(*self.load(5, "sentinel"))
+
+    def test_6_stamp(self) -> None:
+        master, locks = self.load(6, "standalone")
+        stamp = ask(master.port, "GET", STAMP)
+        self.assertGreater(int(stamp.split()[0]), 0)
+        self.check(master, locks)
+        self.assertEqual(ask(master.port, "GET", STAMP), stamp)
 
     def test_without_it_those_servers_are_guarded(self) -> None:
         for topology in ("promoted", "cluster", "sentinel"):
