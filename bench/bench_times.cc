@@ -48,6 +48,7 @@ class contending_clients final : public contestant {
     grants_.assign(clients_.size(), 0);
     std::mutex of_samples;
     std::vector<std::jthread> threads;
+    threads.reserve(clients_.size());
     for (std::size_t i = 0; i < clients_.size(); ++i) {
       threads.emplace_back([&, &locks = clients_[i].locks(), &grants = grants_[i]] {
         for (auto start = stopwatch::now(); start < until; start = stopwatch::now()) {
@@ -86,6 +87,7 @@ class candidates final : public contestant {
     term_ended_.reset();
     std::stop_source enough;
     std::vector<std::jthread> threads;
+    threads.reserve(clients_.size());
     for (blocking_client& client : clients_) {
       threads.emplace_back([&, &locks = client.locks()] {
         election vote(locks, "election", {.ttl = crashes_ ? 200ms : 10s});

@@ -35,6 +35,7 @@ etcd_cluster::etcd_cluster(std::size_t size) : client_ports_(size), peer_ports_(
 
 std::vector<std::uint16_t> etcd_cluster::client_ports() const {
   std::vector<std::uint16_t> numbers;
+  numbers.reserve(client_ports_.size());
   for (const live::reserved_port& port : client_ports_) numbers.push_back(port.number());
   return numbers;
 }

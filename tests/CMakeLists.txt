@@ -34,7 +34,9 @@ endif()
 # redlock_test_code(TARGET): compiles it so.
 function(redlock_test_code target)
   target_link_libraries(${target} PRIVATE redlock_test_flags)
-  target_precompile_headers(${target} REUSE_FROM redlock_test_headers)
+  if(NOT CMAKE_DISABLE_PRECOMPILE_HEADERS)
+    target_precompile_headers(${target} REUSE_FROM redlock_test_headers)
+  endif()
   redlock_compile_together(${target})
 endfunction()
 

@@ -26,6 +26,7 @@
 /// @cond
 template <class T>
 requires std::same_as<T, redlock::failure> || std::same_as<T, redlock::event>
+// NOLINTNEXTLINE(bugprone-std-namespace-modification): T is one of our types.
 struct std::formatter<T, char> : std::formatter<std::string_view, char> {
   template <class Context>
   auto format(const T& value, Context& context) const {

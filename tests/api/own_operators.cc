@@ -20,6 +20,7 @@ struct std::formatter<failure> : std::formatter<std::string_view> {
   }
 };
 template <std::same_as<redlock::event> T>
+// NOLINTNEXTLINE(bugprone-std-namespace-modification): T is not a standard type.
 struct std::formatter<T> : std::formatter<std::string_view> {
   template <class Context>
   auto format(const T&, Context& context) const {

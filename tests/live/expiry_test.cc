@@ -82,6 +82,7 @@ INSTANTIATE_TEST_SUITE_P(by, the_end_of_a_lease,
 TEST_F(behind_a_blocked_loop, a_stop_signal_goes_before_the_retries_that_were_due_earlier) {
   constexpr std::uint64_t many = 2'500;
   std::vector<pending<lease>> others;
+  others.reserve(many);
   for (std::uint64_t i = 0; i < many; ++i) {
     others.emplace_back(locks_->acquire_async(
         std::to_string(i), {.ttl = 10s, .wait = patience, .renewal = renewal::every(1s)}));
@@ -117,6 +118,7 @@ class a_mass_expiry : public behind_a_blocked_loop,
 TEST_P(a_mass_expiry, signals_all_leases_before_it_reports_most_losses) {
   constexpr std::size_t many = 500;
   std::vector<pending<lease>> asked;
+  asked.reserve(many);
   for (std::size_t i = 0; i < many; ++i) asked.emplace_back(acquire(std::to_string(i)));
   ASSERT_TRUE(loop_.run_until([&] { return std::ranges::all_of(asked, &pending<lease>::ended); }));
   std::deque<lease> leases;

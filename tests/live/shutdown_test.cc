@@ -184,7 +184,7 @@ class a_shutdown_on_the_users_loop : public a_shutdown {
     o.loop = loop_.get();
     return o;
   }
-  lease take(int number) {
+  lease take_on_loop(int number) {
     auto granted =
         locks_->acquire_async(std::to_string(number), {.ttl = 60s, .wait = patience}).future();
     EXPECT_TRUE(loop_.run_until([&] { return granted.wait_for(0s) == std::future_status::ready; }));
@@ -196,7 +196,7 @@ class a_shutdown_on_the_users_loop : public a_shutdown {
 
 TEST_F(a_shutdown_on_the_users_loop, finishes_the_coroutines_there) {
   start(on_the_loop());
-  for (int i = 0; i < 50; ++i) wind_down(take(i), 20, log_);
+  for (int i = 0; i < 50; ++i) wind_down(take_on_loop(i), 20, log_);
   locks_.reset();
   ASSERT_TRUE(loop_.run_out());
   log_->note();
@@ -206,7 +206,7 @@ TEST_F(a_shutdown_on_the_users_loop, finishes_the_coroutines_there) {
 TEST_F(a_shutdown_on_the_users_loop, leaves_callbacks_that_always_retry_to_one_other_thread) {
   start(on_the_loop());
   const auto may_end = std::make_shared<std::atomic<bool>>(false);
-  for (int i = 0; i < 5; ++i) retry(std::make_shared<lease>(take(i)), may_end, log_);
+  for (int i = 0; i < 5; ++i) retry(std::make_shared<lease>(take_on_loop(i)), may_end, log_);
   locks_.reset();
   ASSERT_TRUE(loop_.run_out());
   const int before = log_->steps();
@@ -219,7 +219,7 @@ TEST_F(a_shutdown_on_the_users_loop, leaves_callbacks_that_always_retry_to_one_o
 
 TEST_F(a_shutdown_on_the_users_loop, runs_no_late_call_beside_the_callbacks_of_close) {
   start(on_the_loop());
-  const auto held = std::make_shared<lease>(take(0));
+  const auto held = std::make_shared<lease>(take_on_loop(0));
   for (int i = 0; i < 50; ++i) {
     locks_->close().then([held, log = log_](const result<void>& /*unused*/) {
       log->note();
@@ -238,7 +238,7 @@ TEST_F(a_shutdown_on_the_users_loop, from_another_thread_signals_all_leases_on_o
   std::deque<lease> leases;
   std::deque<signal_log> signals;
   for (int i = 0; i < 100; ++i)
-    signals.emplace_back(leases.emplace_back(take(i)), [this] { log_->note(); });
+    signals.emplace_back(leases.emplace_back(take_on_loop(i)), [this] { log_->note(); });
   std::jthread([this] { locks_.reset(); }).join();
   ASSERT_TRUE(loop_.run_out());
   EXPECT_TRUE(eventually([&] { return log_->steps() == 100; }));

@@ -117,6 +117,7 @@ std::vector<member*> cluster::masters() {
 
 std::string cluster::uri(int votes) const {
   std::vector<std::string> seeds;
+  seeds.reserve(options_.shards);
   for (std::size_t i = 0; i < options_.shards; ++i) seeds.push_back(nodes_[i].address());
   return uri(votes, seeds);
 }

@@ -106,6 +106,7 @@ std::string sentinel_group::shown(std::size_t sentinel, const std::string& field
 
 std::string sentinel_group::uri() const {
   std::vector<std::string> all;
+  all.reserve(sentinels_.size());
   for (const member& sentinel : sentinels_) all.push_back(sentinel.address());
   return uri(all);
 }

@@ -144,6 +144,7 @@ TEST_F(admission, a_renewal_overtakes_a_burst_of_releases) {
 
 TEST_F(admission, a_burst_of_releases_does_not_time_itself_out) {
   std::vector<lease> leases;
+  leases.reserve(many);
   for (std::size_t node = 0; node < nodes.size(); ++node) nodes.delay(node, 0ms);
   for (std::size_t i = 0; i < many; ++i) leases.push_back(locks.acquire(std::to_string(i)).value());
   for (std::size_t node = 0; node < nodes.size(); ++node) nodes.delay(node, 40ms);

@@ -47,8 +47,8 @@ double worst_share_without_quorum(const std::vector<episode>& all, const sandbox
   double worst = 0;
   int without = 0;
   for (int t = 0; t < 1h / step; ++t) {
-    const auto voters =
-        std::ranges::count_if(is_out, [t](const auto& m) { return !m[std::size_t(t)]; });
+    const auto voters = std::ranges::count_if(
+        is_out, [t](const auto& m) { return !m[static_cast<std::size_t>(t)]; });
     if (voters <= shape.masters / 2) ++without;
     if (t * step > 10s) worst = std::max(worst, without / (t + 1.0));
   }

@@ -353,6 +353,7 @@ result<void> lease_state::open(const core::lock_config& config, origin&& from) {
   const std::string& prefix = driver.config().key_prefix;
   if (resources_.size() > 1) {
     std::vector<std::string> keys;
+    keys.reserve(resources_.size());
     for (const std::string& resource : resources_) keys.push_back(prefix + resource);
     const auto several = driver.open_set(config, std::move(keys), shared_from_this());
     session_ = several.get();

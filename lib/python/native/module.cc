@@ -143,6 +143,7 @@ nb::object holders(const call& c) {
   const lock_status& seen = *c.get<lock_status>();
   if (!seen.known) {
     std::vector<node_answer> answers;
+    answers.reserve(seen.nodes.size());
     for (const auto& n : seen.nodes) answers.push_back({n.node, n.answer, n.text, {}, n.cause});
     return described(failure(errc::no_quorum, {}, answers, "cannot tell whether the lock is held"));
   }

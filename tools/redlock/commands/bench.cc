@@ -86,6 +86,7 @@ void measure_one(lock_manager& locks, const std::string& resource, nanoseconds s
 void measure_many(lock_manager& locks, const std::string& resource, const bench_request& r,
                   figures& to) {
   std::vector<worker> all;
+  all.reserve(r.at_once);
   const auto from = steady_clock::now();
   for (unsigned i = 0; i < r.at_once; ++i) {
     all.push_back(work(locks, fmt::format("{}/{}", resource, i), from + r.span));
@@ -167,6 +168,7 @@ plot $figures using 1:2 with linespoints lw 2 pt 7 ps 0.6 lc "#1a73e8" title "me
   "" using 1:3 with linespoints lw 2 pt 7 ps 0.6 lc "#e8710a" title "99 %", \
   "" using 1:4 axes x1y2 with linespoints lw 2 pt 7 ps 0.6 lc "#188038" title "a second"
 )";
+  // NOLINTNEXTLINE(bugprone-command-processor): the only variable word is quoted.
   FILE* const gnuplot = ::popen(("gnuplot >" + shell_word(file)).c_str(), "w");
   const bool written = gnuplot != nullptr && std::fputs(script.c_str(), gnuplot) >= 0;
   if (gnuplot == nullptr || ::pclose(gnuplot) != 0 || !written) {

@@ -101,7 +101,8 @@ class held_bytes {
     const ssize_t n = ::recv(from, buffer.data(), buffer.size(), 0);
     if (n < 0 && (errno == EAGAIN || errno == EINTR)) return;
     has_ended_ = n <= 0;
-    chunks_.push_back({relay_clock::now(), {buffer.data(), has_ended_ ? 0 : std::size_t(n)}});
+    chunks_.push_back(
+        {relay_clock::now(), {buffer.data(), has_ended_ ? 0 : static_cast<std::size_t>(n)}});
     size_ += sizeof(chunk) + chunks_.back().bytes.size();
   }
 
@@ -113,7 +114,7 @@ class held_bytes {
       const ssize_t n = is_end ? 0 : ::send(to, bytes.data(), bytes.size(), MSG_NOSIGNAL);
       if (n < 0 && (errno == EAGAIN || errno == EINTR)) return progress::blocked;
       // After an error, the receiver is gone for good. The other direction reports that.
-      const std::size_t sent = n < 0 ? bytes.size() : std::size_t(n);
+      const std::size_t sent = n < 0 ? bytes.size() : static_cast<std::size_t>(n);
       size_ -= sent;
       if (!bytes.erase(0, sent).empty()) return progress::blocked;
       chunks_.pop_front();

@@ -55,7 +55,7 @@ std::optional<std::string> find_program(const std::string& name) {
   for (std::size_t begin = 0; begin <= path.size();) {
     const std::size_t end = std::min(path.find(':', begin), path.size());
     const std::string directory = path.substr(begin, end - begin);
-    const std::string candidate = (directory.empty() ? "." : directory) + "/" + name;
+    std::string candidate = (directory.empty() ? "." : directory) + "/" + name;
     const int error = check_executable(candidate);
     if (error == 0) return candidate;
     if (!is_missing(error) && why == 0) {
