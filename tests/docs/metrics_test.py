@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/python3
 """metrics_test.py METRICS_PAGE: compares the metrics with the manual, the alerts and the dashboard.
 
 It runs in a sandbox.
