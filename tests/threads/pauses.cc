@@ -69,7 +69,7 @@ void set_up(thread_state& self, uint64_t key) noexcept {
   pthread_getattr_np(pthread_self(), &attributes);
   pthread_attr_getstack(&attributes, &start, &size);
   pthread_attr_destroy(&attributes);
-  self.stack_end = static_cast<void**>(static_cast<void*>(static_cast<char*>(start) + size));
+  self.stack_end = reinterpret_cast<void**>(static_cast<char*>(start) + size);
 }
 
 // Follows the frame pointers. A library without them ends the walk early.
