@@ -88,8 +88,8 @@ redlock_test(scripted_test
 
 redlock_test(trouble_test
   SOURCES trouble/contention_test.cc trouble/fairness_test.cc trouble/fleet_test.cc
-    trouble/hot_lock.cc trouble/hot_lock_test.cc
-    trouble/hung_connection_test.cc trouble/idle_waiter_test.cc trouble/inspection_test.cc trouble/random_trouble_test.cc
+    trouble/hot_lock.cc trouble/hot_lock_test.cc trouble/hung_connection_test.cc
+    trouble/idle_waiter_test.cc trouble/inspection_test.cc trouble/random_trouble_test.cc
     trouble/reconnect_test.cc trouble/retention_test.cc trouble/slow_route_test.cc
     trouble/split_vote_test.cc trouble/time_limit_test.cc trouble/warnings_test.cc
   LINK sim_world LABEL sim)
@@ -101,7 +101,7 @@ if(REDLOCK_SANITIZE)  # these need tens of thousands of script calls, or many ne
     *a_hot_lock* calls_that_start_late.* */a_time_limit.on_*
     */a_time_limit.blames_* */a_time_limit.does_not_* */a_time_limit.leaves_*
     */a_time_limit.of_any_* */a_time_limit.ends_the_wait_for_admission*)
-  redlock_shards(trouble_test 3)
+  redlock_shards(trouble_test 4)
   redlock_shards(trouble_test_slow 3)
 endif()
 

@@ -22,6 +22,8 @@ if(REDLOCK_SANITIZE)  # thousands of locks each; the bursts that are cancelled, 
   # Each keeps a core busy for minutes, and small machines run two tests on each core.
   if(REDLOCK_SANITIZE STREQUAL "thread")
     set_tests_properties(cluster_test cluster_test_slow PROPERTIES PROCESSORS 2)
+  else()
+    redlock_shards(cluster_test 2)
   endif()
 endif()
 
