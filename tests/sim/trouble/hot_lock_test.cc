@@ -175,22 +175,32 @@ TEST(a_hot_lock, is_handed_to_a_waiter_on_a_lead_that_the_holder_avoids) {  // W
   }
 }
 
-TEST(a_stall, fails_no_limited_acquire_that_has_half_of_its_time_left) {  // A9
-  default_world world(deployment_kind::standalone, 1, 100 * us);
-  lock_manager& locks = world.add_client();
-  for (server& s : world.nodes.servers()) s.lag = 300 * ms;
-  int grants = 0;
-  const auto ask = [&](const std::string& name) {
-    locks.acquire_async(name, {.wait = 600ms, .give_up_after = 600ms})
-        .then([&](const result<lease>& r) { grants += r ? 1 : 0; });
-    world.pass(100 * us);
-  };
-  for (int i = 0; i < 10; ++i) ask("a");
-  for (int i = 0; i < 20; ++i) ask(std::to_string(i) + "b");
-  world.pass(5 * ms);
-  world.heal();
-  world.pass(1'000 * ms);
-  EXPECT_EQ(grants, 30);
+TEST(a_stall, fails_no_limited_acquire_that_still_has_time) {  // A9
+  for (const ns stall : {300 * ms, 450 * ms}) {
+    default_world world(deployment_kind::standalone, 1, 100 * us);
+    lock_manager& locks = world.add_client();
+    for (server& s : world.nodes.servers()) s.lag = stall;
+    std::vector<lease> held;
+    int grants = 0;
+    const auto ask = [&](const std::string& name) {
+      locks.acquire_async(name, {.wait = 600ms, .give_up_after = 600ms}).then([&](result<lease> r) {
+        if (r) held.push_back(*std::move(r));
+      });
+      world.pass(100 * us);
+    };
+    for (int i = 0; i < 10; ++i) ask("a");
+    for (int i = 0; i < 20; ++i) ask(std::to_string(i) + "b");
+    world.pass(5 * ms);
+    world.heal();
+    // The next waiter for "a" gets its turn after all the late replies, and before a quick one.
+    world.pass(stall);
+    for (int turn = 0; turn < 20; ++turn) {
+      grants += static_cast<int>(held.size());
+      held.clear();
+      world.pass(5 * ms);
+    }
+    EXPECT_EQ(grants, 30) << stall;
+  }
 }
 
 TEST(a_limited_set, names_the_resource_that_kept_it_waiting) {  // A9, S1
