@@ -21,7 +21,7 @@ def read_page(name: str, references: set[str], rules_min: int) -> Page:
 
 
 SAFETY = read_page("safety.md", {"Code", "Model", "Mutant"}, 51)
-WAITING = read_page("waiting.md", {"Code", "Test", "Mutant"}, 20)
+WAITING = read_page("waiting.md", {"Code", "Test", "Mutant"}, 23)
 ADMISSION = read_page("admission.md", {"Code", "Test", "Mutant"}, 8)
 
 
