@@ -98,7 +98,7 @@ sets_of() {
         sets_of server && echo git openssl zsh python3 python3-yaml original-awk perl
         if has_valkey; then echo valkey-server; fi
         ;;
-      coverage) echo gcovr ;;
+      coverage) echo python3 python3-venv ;;
       valgrind) echo valgrind ;;
       stages) echo python3 ;;
       model) echo spin gcc libc6-dev python3 ;;
