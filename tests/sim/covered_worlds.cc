@@ -277,6 +277,20 @@ void draw_stranded_holders(fault_profile& w, chance& c) {
   if (c.of_1000(500)) w.renew_ms = 300;
 }
 
+// A server is flushed, and a new client connects before the holder has noticed. Only the trace
+// tells that client that the database has been used (D10).
+void draw_flushes_before_new_clients(fault_profile& w, chance& c) {
+  w.nodes = c.of_1000(700) ? 1 : 3;
+  w.clients = 3;
+  w.short_lived = 2;
+  w.wait_ms = 0;
+  w.hold_ms = 8'000;
+  w.chaos_ms = 25'000;
+  w.fault_gap_ms = 6'000;
+  w.widespread = 1'000;
+  w.flush_all = 1;
+}
+
 // A Sentinel group fails over and back, and both leaders wait long for a slow replica (V15).
 void draw_early_failbacks(fault_profile& w, chance& c) {
   w.deployments = static_cast<knob_value>(deployment_kind::one_group);
@@ -354,6 +368,8 @@ fault_profile draw_covered_world(std::uint64_t seed) {
     draw_early_failbacks(w, c);
   } else if (kind < 53) {
     draw_uncorrected_fences(w, c);
+  } else if (kind < 56) {
+    draw_flushes_before_new_clients(w, c);
   } else {
     draw_covered_topology(w, c);
     draw_covered_network(w, c);

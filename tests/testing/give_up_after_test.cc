@@ -207,6 +207,18 @@ TEST_F(give_up_after, starts_no_queued_attempt_with_less_than_a_round_left) {
   EXPECT_FALSE(all.failures.empty());
 }
 
+TEST_F(give_up_after, starts_no_attempt_for_a_local_waiter_whose_turn_comes_too_late) {
+  result<lease> held = locks.acquire("a");
+  const burst next(1, [&](std::size_t) {
+    return locks.acquire_async("a", {.wait = 1s, .give_up_after = 100ms});
+  });
+  nodes.advance(100ms - round_trip / 2);
+  held->release_async().then([](const result<void>&) {});
+  nodes.advance(1s);
+  EXPECT_EQ(next.failures.size(), 1U);
+  EXPECT_EQ(attempts(), 1U);
+}
+
 TEST_F(give_up_after, measures_a_round_by_the_fastest_quorum) {
   for (const nanoseconds slowest : {nanoseconds{45ms}, nanoseconds{1h}}) {
     nodes.delay(2, slowest);
