@@ -63,6 +63,8 @@ std::string_view text_of(batch_kind kind) noexcept {
       return script_text::release_batch;
     case batch_kind::acquire_entry:
       return script_text::acquire_entry_batch;
+    case batch_kind::renew_entry:
+      return script_text::renew_entry_batch;
     case batch_kind::release_entry:
       return script_text::release_entry_batch;
   }

@@ -32,9 +32,17 @@ inline constexpr std::array scripts{
     script::acquire_entry, script::renew_entry, script::release_entry};
 
 // Each of these runs many calls of a script (B1). The first three serve plain and fenced locks.
-enum class batch_kind : std::uint8_t { acquire, renew, release, acquire_entry, release_entry };
-inline constexpr std::array batch_kinds{batch_kind::acquire, batch_kind::renew, batch_kind::release,
-                                        batch_kind::acquire_entry, batch_kind::release_entry};
+enum class batch_kind : std::uint8_t {
+  acquire,
+  renew,
+  release,
+  acquire_entry,
+  renew_entry,
+  release_entry
+};
+inline constexpr std::array batch_kinds{batch_kind::acquire,     batch_kind::renew,
+                                        batch_kind::release,     batch_kind::acquire_entry,
+                                        batch_kind::renew_entry, batch_kind::release_entry};
 
 // Nullopt for a script that is always called alone.
 [[nodiscard]] constexpr std::optional<batch_kind> batch_kind_of(script s) noexcept {
@@ -42,6 +50,7 @@ inline constexpr std::array batch_kinds{batch_kind::acquire, batch_kind::renew, 
   if (s == script::renew || s == script::renew_fenced) return batch_kind::renew;
   if (s == script::release) return batch_kind::release;
   if (s == script::acquire_entry) return batch_kind::acquire_entry;
+  if (s == script::renew_entry) return batch_kind::renew_entry;
   if (s == script::release_entry) return batch_kind::release_entry;
   return {};
 }
@@ -69,6 +78,7 @@ extern const char acquire_batch[];
 extern const char renew_batch[];
 extern const char release_batch[];
 extern const char acquire_entry_batch[];
+extern const char renew_entry_batch[];
 extern const char release_entry_batch[];
 // These are rare, so they are sent as text and never loaded.
 extern const char record_identity[];

@@ -137,6 +137,21 @@ TEST(APermit, IsTakenBackWhereItWasSetWhenTheTryGoesOn) {  // R1
   EXPECT_EQ(c.sent(verb::acquire), std::vector<node_id>{2});
 }
 
+TEST(APermit, IsReleasedWithOtherSlotsOnlyWhereARollbackIsUnconfirmed) {  // R4
+  conversation c(permit_terms(5));
+  c.acquire();
+  c.answer(2, answer::yes);
+  refuse_permit(c, 0b11111);
+  EXPECT_FALSE(c.unanswered(2).back().options.may_have_other_permits);
+  c.answer(2, answer::error);
+  c.pass(1ns);
+  c.answer_all(answer::yes);
+  ASSERT_TRUE(c.held());
+  c.release();
+  for (const node_id n : node_set::first(3))
+    EXPECT_EQ(c.unanswered(n).back().options.may_have_other_permits, n == 2);
+}
+
 TEST(APermit, KeepsItsTurnWhileItTriesAnotherSlot) {  // W13
   conversation c(waiting_terms(), led_by(1));
   c.acquire();

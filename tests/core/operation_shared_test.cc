@@ -83,16 +83,15 @@ TEST(AWriter, FollowsItsPolicyAgainOnceItHasNoFlags) {
   EXPECT_TRUE(c.sent(verb::release).empty());
 }
 
-TEST(AWriter, AttemptsWheneverItLooksWhileOthersRead) {  // E3: only an attempt renews the flag
+TEST(AWriter, AttemptsInsteadOfPollingWhileOthersRead) {  // E3: only an attempt renews the flag
   conversation c(waiting(lock_mode::exclusive), led_by(1));
+  const nanoseconds started = c.clock();
   c.acquire();
   readers_refuse(c);
   c.join_as_shared(1, 5);
   while (c.unanswered(1).empty()) c.pass(1ms);
-  ASSERT_EQ(c.op().attempt(), 1U);
-  c.join_as_shared(1, 1);  // it has moved up
-  c.pass(1ms);
-  EXPECT_EQ(c.op().attempt(), 2U);
+  EXPECT_EQ(c.unanswered(1).front().what, verb::acquire);
+  EXPECT_LE(c.clock(), started + flag_renewal + 1ms);
 }
 
 TEST(AReader, MindsFlagsUntilItIsCalled) {  // E3

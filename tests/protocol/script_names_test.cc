@@ -9,6 +9,7 @@
 #include <sstream>
 #include <string>
 
+#include "core/waiting/handover.h"
 #include "protocol/parsed.h"
 #include "protocol/stored_format.h"
 #include "protocol/wire.h"
@@ -65,6 +66,7 @@ const std::map<std::string, core::command_options>& options_by_name() {
       {"OVERTOOK", {.overtook = true}},
       {"PROMPTS_WAITER", {.prompts_waiter = true}},
       {"KEEPS_FLAG", {.keeps_flag = true}},
+      {"MAY_HAVE_OTHER_SLOTS", {.may_have_other_permits = true}},
       {"PASSES_NO_TURN", {.passes_no_turn = true}}};
   return all;
 }
@@ -83,6 +85,7 @@ TEST(ScriptNames, HaveTheValuesThatTheClientUses) {
       {"PERMIT_FIELD_MAX", std::to_string(std::to_string(permits_max).size())},
       {"NON_PERMIT_LENGTH", std::to_string(writer.size())},
       {"PERMITS_START", std::to_string(word_of(core::lock_mode::permit, 7).find('7') + 1)},
+      {"RESERVED_MS", as_literal(std::to_string(core::milliseconds{core::reserved_for}.count()))},
       {"TOKEN_BYTES_MAX", std::to_string(token_bytes_max)},
       {"BYTE_OF_DOT", std::to_string(int{'.'})},
       {"BYTE_OF_ZERO", std::to_string(int{'0'})}};

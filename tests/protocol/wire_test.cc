@@ -87,7 +87,7 @@ TEST(WireCall, GivesEachScriptItsArguments) {
       {script::renew, queueing::none, {"1", key, "base.7@me", "30000"}},
       {script::release, queueing::none, {"1", key, "base.7@me"}},
       {script::release, queueing::drop_reservation, {"1", key, "base.7@me"}},
-      {script::release, queueing::count_waiters, {"2", key, "queue", "base.7@me"}},
+      {script::release, queueing::count_waiters, {"2", key, "queue", "base.7@me", "0"}},
       {script::release, queueing::reserve, {"2", key, "queue", "base.7@me", "100"}},
       {script::release, queueing::wake_and_reserve, {"2", key, "queue", "base.7@me", "100", "900"}},
       {script::release, queueing::wake_only, {"2", key, "queue", "base.7@me", "0", "900"}},

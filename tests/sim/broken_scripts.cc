@@ -14,7 +14,7 @@ std::optional<std::string> broken_script(const fault_profile& p, std::string_vie
   const std::string threshold = "unindexed_max = " + std::to_string(p.unindexed);
   const std::array edits{
       edit{p.unindexed - fault_profile{}.unindexed, "unindexed_max = 8", threshold},
-      edit{p.blind_release, "held == ARGV[1] and (not ARGV[2]", "(not ARGV[2]"},
+      edit{p.blind_release, "held == ARGV[1] and queued == 0", "queued == 0"},
       edit{p.idle_release, "redis.call('DEL', KEYS[1])", ""},
       edit{p.any_own_attempt, "is_earlier_attempt(value, request.token)",
            "base_of(value) == base_of(request.token)"},
@@ -29,9 +29,11 @@ std::optional<std::string> broken_script(const fault_profile& p, std::string_vie
       edit{p.stuck_counter, "or stored + 1", "or 1"},
       edit{p.stuck_counter, "stored < hint", "false"},
       edit{p.blind_reading, "(entry.mode ~= mode or mode == 'w')", "mode == 'w'"},
-      edit{p.counts_permits,
-           "return taken and {text = taken.token, deadline = taken.deadline, free = free}",
-           "if taken then request.field = '' .. string.find(free, '1') end return nil"},
+      edit{p.counts_permits, "if values[2] then return ARGV[3] == ''",
+           "if values[2] then return false"},
+      edit{p.counts_permits, "return permit_obstacle(taken, free_slots(lock, request.mode))",
+           "local o = permit_obstacle(taken, free_slots(lock, request.mode)) "
+           "if o and o.free then request.field = '' .. string.find(o.free, '1') else return o end"},
   };
   std::optional<std::string> changed;
   for (const edit& e : edits) {

@@ -58,19 +58,20 @@ enum class sharing : std::uint8_t {
 inline constexpr std::array<std::string_view, 6> sharing_words{"readers", "one_owner", "permits",
                                                                "sets",    "flagged",   "deadlock"};
 
-// The batches that servers get (rules B). The first five are protocol::batch_kind.
+// The batches that servers get (rules B). The first six are protocol::batch_kind.
 enum class batching : std::uint8_t {
   acquires,
   renewals,
   releases,
   entry_acquires,
+  entry_renewals,
   entry_releases,
   rejected,
   item_failed
 };
-inline constexpr std::array<std::string_view, 7> batching_words{
-    "acquires",       "renewals", "releases",   "entry_acquires",
-    "entry_releases", "rejected", "item_failed"};
+inline constexpr std::array<std::string_view, 8> batching_words{
+    "acquires",       "renewals",       "releases", "entry_acquires",
+    "entry_renewals", "entry_releases", "rejected", "item_failed"};
 
 // Rare cases in which a bug was once found. regression_test.cc must reach each. The names are
 // printed.

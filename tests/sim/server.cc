@@ -205,7 +205,7 @@ void server::after_batch(protocol::batch_kind kind, testing::command_words words
   if (reply.text.starts_with("NOSCRIPT")) return run_.seen.saw(batching::rejected);
   if (reply.is == testing::resp_value::type::error) return run_.violated("B2", reply.text);
   const protocol::script what =
-      std::array{acquire, renew, release, acquire_entry, release_entry}.at(
+      std::array{acquire, renew, release, acquire_entry, renew_entry, release_entry}.at(
           static_cast<std::size_t>(kind));
   run_.seen.saw(static_cast<batching>(kind));
   const std::size_t keys = std::stoul(std::string(words[2]));

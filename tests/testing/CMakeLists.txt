@@ -36,7 +36,7 @@ find_package(PkgConfig REQUIRED)
 redlock_find_hiredis()
 
 redlock_test(scripts_test SOURCES scripts_test.cc queue_scripts_test.cc large_hash_test.cc
-  batch_scripts_test.cc
+  batch_scripts_test.cc short_paths_test.cc
   LINK redlock::testing PkgConfig::hiredis LABEL ${unit_unless_sanitized})
 
 add_library(frozen_clock SHARED ../fault/clock_shim.cc)

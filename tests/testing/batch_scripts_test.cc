@@ -64,6 +64,10 @@ struct a_batch : scripts, ::testing::WithParamInterface<bool> {
     const std::string field = who.is_permit() ? who.owner : who.base() + who.owner;
     const bool is_fenced = random() % 3 == 0 && !who.is_permit();
     const script what = who.script_for(verb, is_fenced);
+    std::uint64_t fence = verb == script::renew || random() % 4 == 0 ? hint + random() % 20 : 0;
+    // A renewal usually carries the fence that the counter has.
+    if (verb == script::renew && random() % 2 == 0)
+      fence = std::max(std::strtoull(send({"GET", counter}).text.c_str(), nullptr, 10), 1ULL);
     protocol::call_words words;
     words.write(
         {.what = what,
@@ -76,7 +80,7 @@ struct a_batch : scripts, ::testing::WithParamInterface<bool> {
          .queue = queue,
          .counter = is_fenced ? std::string_view(counter) : "",
          .time = hint + random() % 4,
-         .fence = verb == script::renew || random() % 4 == 0 ? hint + random() % 20 : 0,
+         .fence = fence,
          .options = {.sets_flag = random() % 6 == 0,
                      .has_turn = random() % 6 == 0,
                      .flags_for_next = random() % 12 == 0,
@@ -131,7 +135,7 @@ struct a_batch : scripts, ::testing::WithParamInterface<bool> {
       node.state().is_replica = twin.state().is_replica = step % 20 == 0;
       node.state().is_out_of_memory = twin.state().is_out_of_memory =
           step % 7 == 0 && verb == script::renew;
-      compare_one_batch(verb, with_entries && verb != script::renew && random() % 8 != 0);
+      compare_one_batch(verb, with_entries && random() % 8 != 0);
       for (const std::string key : {"0", "1", "2", "3", "4", "5"}) {
         on_both({"MGET", key, key + "f"});
         on_both({"HGETALL", key});
@@ -168,6 +172,41 @@ TEST_P(a_batch, raises_a_counter_that_has_reached_the_hint) {  // F1
     batch.add(words);
   }
   EXPECT_EQ(run_batch(protocol::batch_kind::acquire), "*3\r\n:101\r\n:102\r\n:103\r\n");
+}
+
+TEST_P(a_batch, of_fenced_renewals_leaves_each_counter_as_its_items_would) {  // F3, F4
+  constexpr std::uint64_t time = 100'000'000, ahead = 2 * time;
+  const std::string token = alice.token();
+  for (const auto& [key, fence] :
+       {std::pair<std::string, std::uint64_t>("0", 7), {"1", ahead}, {"2", 7}}) {
+    on_both({"SET", key, token, "PX", "100"});
+    on_both({"SET", key + "f", std::to_string(fence), "PX", "100"});
+  }
+  // The third item raises a counter, and the fourth still has its old value.
+  std::string expected = "*4\r\n";
+  core::milliseconds ttl = 1s;
+  for (const auto& [key, fence] :
+       {std::pair<std::string, std::uint64_t>("0", 7), {"1", ahead}, {"2", 9}, {"2", 7}}) {
+    const std::string counter = key + "f";
+    protocol::call_words words;
+    words.write({.what = script::renew_fenced,
+                 .key = key,
+                 .token = token,
+                 .ttl = ttl += 1s,
+                 .counter = counter,
+                 .time = time,
+                 .fence = fence});
+    batch.add(words);
+    std::string bytes;
+    protocol::append_call(bytes, protocol::name_by_text(protocol::text_of(script::renew_fenced)),
+                          words);
+    expected += execute(twin, bytes);
+  }
+  EXPECT_EQ(run_batch(protocol::batch_kind::renew), expected);
+  for (const char* const key : {"0", "1", "2", "0f", "1f", "2f"}) {
+    on_both({"GET", key});
+    on_both({"PTTL", key});
+  }
 }
 
 TEST_P(a_batch, shares_only_a_recent_fence) {  // E4

@@ -174,7 +174,9 @@ TEST_F(scripts, the_first_permit_tells_released_readers_to_scan) {  // E7
 
 TEST_F(scripts, a_release_frees_the_slots_of_earlier_attempts) {  // R4
   hold({permit('a', "1").at_attempt(9), permit('a', "2"), permit('b', "3")});
-  EXPECT_EQ(release(permit('a', "2")), yes);
+  const protocol::script_call call{.what = script::release,
+                                   .options = {.may_have_other_permits = true}};
+  EXPECT_EQ(run(permit('a', "2"), call).answer, yes);
   EXPECT_EQ(acquire(permit('c', "1")), yes);
 }
 

@@ -65,8 +65,8 @@ void on_write(int socket, std::string_view bytes) {
     if (std::exchange(expects_digest, line == "EVALSHA")) {
       is_release = names_one_of(line, {text::release, text::release_entry, text::release_batch,
                                        text::release_entry_batch});
-      is_renewal = names_one_of(
-          line, {text::renew, text::renew_fenced, text::renew_entry, text::renew_batch});
+      is_renewal = names_one_of(line, {text::renew, text::renew_fenced, text::renew_entry,
+                                       text::renew_batch, text::renew_entry_batch});
     }
     if (!line.ends_with(watched_client)) continue;
     if (is_release) on_release(socket, line);

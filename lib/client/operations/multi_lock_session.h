@@ -93,6 +93,7 @@ class multi_lock_session final : public session,
   [[nodiscard]] std::size_t nodes_held() const noexcept;
 
   loop_context& loop_;
+  const std::uint64_t jitter_seed_;  // Shared by all resources, so that one batch renews them.
   session_table& sessions_;
   const node_pool& nodes_;
   const std::size_t prefix_size_;

@@ -223,8 +223,9 @@ void lock_fsm::roll_back(outbox& out) noexcept {
 
 void lock_fsm::send_release(node_id n, outbox& out) noexcept {
   const bool is_reachable = context_.nodes.reachable().contains(n);
+  const command c = release_for(n, context_.attempt);  // The request would hide an earlier one.
   context_.releases.request(n, context_.attempt, is_reachable);
-  if (is_reachable) out.send(release_for(n, context_.attempt));
+  if (is_reachable) out.send(c);
 }
 
 void lock_fsm::resend_releases(time_point now, outbox& out) noexcept {
@@ -247,13 +248,18 @@ void lock_fsm::drop(node_set nodes, outbox& out) noexcept {
   }
 }
 
+// An unfinished release, or the earlier holder of an adopted token, may have left another permit.
 command lock_fsm::release_for(node_id n, attempt_id k) const noexcept {
+  const bool may_have_other_permits =
+      config().mode == lock_mode::permit &&
+      (purpose_ != lock_purpose::acquire || context_.releases.unconfirmed().contains(n));
   return {.node = n,
           .what = verb::release,
           .mode = config().mode,
           .attempt = k,
           .permit = context_.permit,
-          .options = {.is_by_token = only_releases()}};
+          .options = {.is_by_token = only_releases(),
+                      .may_have_other_permits = may_have_other_permits}};
 }
 
 void lock_fsm::forget_releases() noexcept {

@@ -85,10 +85,11 @@ struct command_options {
   // Leave: true if the node should only remove the entry. Otherwise it also wakes the next waiter,
   // if the lock is free.
   bool passes_no_turn : 1 = false;
+  // Release: an earlier attempt may have left another permit on this node (R4). Only the kernel
+  // sets this.
+  bool may_have_other_permits : 1 = false;
 
-  // Fills up the 16 bits, so that all options can be compared at once.
-  std::uint8_t unused : 1 = 0;
-
+  // The options fill all 16 bits.
   friend bool operator==(command_options a, command_options b) noexcept {
     return std::bit_cast<std::uint16_t>(a) == std::bit_cast<std::uint16_t>(b);
   }
@@ -128,10 +129,11 @@ struct command {
   std::uint64_t fence = 0;
 
   // Adds the waiting logic's queue_hints. They cannot change the verb, token, permit, TTL or fence,
-  // or the two options that only the kernel sets.
+  // or the options that only the kernel sets.
   void attach(queue_hints hints) noexcept {
     hints.options.extends_only = options.extends_only;
     hints.options.is_by_token = options.is_by_token;
+    hints.options.may_have_other_permits = options.may_have_other_permits;
     options = hints.options;
     queue = hints.queue;
     streak_ms = hints.streak_ms;

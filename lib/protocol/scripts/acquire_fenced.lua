@@ -23,6 +23,7 @@ if not held.err then return take_string(asked, held) or grant() end
 -- include modules/clock.lua
 -- include modules/index_format.lua
 -- include modules/hash.lua
+-- include modules/permits.lua
 -- include modules/admission.lua
 -- include modules/take_hash.lua
 return take_hash(asked) or grant()

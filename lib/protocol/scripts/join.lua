@@ -29,6 +29,23 @@ elseif type(held) == 'string' or (not held and place == 0) then
     redis.call('PTTL', KEYS[1]), bits}
 end
 
+-- include modules/clock.lua
+-- include modules/permits.lua
+
+-- Returns the reply if all permits of the waiter's semaphore are held, and nothing else is there.
+local function reply_if_full(key, mode)
+  if redis.pcall('HGET', key, '!') ~= mode or
+    redis.call('HLEN', key) <= tonumber(string.sub(mode, PERMITS_START)) then return nil end
+  local now = node_time()
+  local free, next_end = scan_permits(key, mode, now)
+  local obstacle = free and permit_obstacle(nil, free, next_end)
+  return obstacle and {place, obstacle.text, obstacle.deadline - now, bits, ''}
+end
+
+local semaphore = held and string.match(ARGV[1], ' (p%d+)$')
+local refused = semaphore and reply_if_full(KEYS[1], semaphore)
+if refused then return refused end
+
 -- include modules/request.lua
 -- include modules/queue.lua
 local asked = {key = KEYS[1], queue = KEYS[2], token = ARGV[3] or ARGV[1], options = '',
@@ -36,7 +53,6 @@ local asked = {key = KEYS[1], queue = KEYS[2], token = ARGV[3] or ARGV[1], optio
 local yield_text, yield_ms = 'the next in the queue', 100
 if not held then return {place, prompt_first(asked) and yield_text or 0, yield_ms, bits} end
 
--- include modules/clock.lua
 -- include modules/index_format.lua
 -- include modules/hash.lua
 -- include modules/admission.lua

@@ -27,6 +27,7 @@ end
 
 -- include modules/index_format.lua
 -- include modules/hash.lua
+-- include modules/permits.lua
 -- include modules/admission.lua
 -- include modules/wake_hash.lua
 local lock = open_lock(asked)

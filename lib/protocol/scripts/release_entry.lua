@@ -5,11 +5,7 @@
 -- include modules/index_format.lua
 
 -- An earlier attempt of a permit may have left another slot (R4).
-local function has_one_slot(key, token)
-  if string.find(token, '^%x+%.1@') then return true end  -- the first attempt
-  local all, base = table.concat(redis.call('HGETALL', key)), string.sub(token, 1, BASE_DIGITS)
-  return not string.find(all, base, string.find(all, base, 1, true) + BASE_DIGITS, true)
-end
+local has_one_slot = ARGV[4] == '' or not string.find(ARGV[4], MAY_HAVE_OTHER_SLOTS, 1, true)
 
 -- Deletes the list of a reader's owner, if it names only that reader.
 local function unindex_directly(key, field)
@@ -22,14 +18,14 @@ end
 -- Deletes the entry if it is the last, or if the summary stays as it is. Returns true if it did.
 -- `values` has the entry and the summary.
 local function delete_directly(key, token, field, values)
-  local mode, stored = string.match(values[1] or '', '^%d+ ([rwp]%d*) (.*)$')
-  if stored ~= token then return false end
+  local mode, start = string.match(values[1] or '', '^%d+ ([rwp]%d*) ()')
+  if not mode or string.sub(values[1], start) ~= token then return false end
   local others = redis.call('HLEN', key) - (values[2] and 2 or 1)
   if others == 0 then return redis.call('DEL', key) end
   local mark = string.match(values[2] or '-', '^%-%d*(#?)$')
   -- The summary shows readers without an index, only this semaphore's permits, or indexed readers.
   -- With an index, two of the other fields may be the index itself and this owner's list.
-  local is_simple = mark == '' or (values[2] == mode and has_one_slot(key, token)) or
+  local is_simple = mark == '' or (values[2] == mode and has_one_slot) or
     (mark and others > 2 and (#field == BASE_DIGITS or unindex_directly(key, field)))
   return is_simple and redis.call('HDEL', key, field)
 end
@@ -41,6 +37,12 @@ local hands_over = ARGV[2] ~= '' and (ARGV[3] == '' or queued > 0)
 if not hands_over and delete_directly(KEYS[1], ARGV[1], own_field, fetched) then return queued end
 
 -- include modules/clock.lua
+-- include modules/permits.lua
+-- A rollback often follows an attempt that this node has refused meanwhile.
+local rival = not hands_over and has_one_slot and string.find(fetched[2] or '', '^p') and
+  rival_permit(fetched[1], ARGV[1], node_time())
+if rival then return {string.sub(rival.token, 1, TOKEN_BYTES_MAX), queued} end
+
 -- include modules/request.lua
 -- include modules/queue.lua
 -- include modules/release_string.lua

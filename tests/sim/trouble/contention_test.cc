@@ -226,5 +226,16 @@ TEST(early_wakeups, cause_few_attempts) {  // W14
   EXPECT_LT(figure("attempts in a world", attempts / early_wakeup_worlds), 70U);
 }
 
+TEST(a_set, renews_its_resources_together) {  // N6
+  default_world world(deployment_kind::standalone);
+  const result<lease> held = world.add_client().acquire({"a", "b"});
+  ASSERT_EQ(outcome_of(held), "ok");
+  for (int i = 0; i < 10; ++i) {
+    world.pass(7'000 * ms);
+    const server& s = world.nodes.servers().front();
+    EXPECT_EQ(s.holders(0).at(0).until, s.holders(1).at(0).until);
+  }
+}
+
 }  // namespace
 }  // namespace redlock::sim

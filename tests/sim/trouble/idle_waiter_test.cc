@@ -106,5 +106,46 @@ TEST_P(an_idle_waiter, is_woken_at_once_soon_after_a_stall) {
 
 INSTANTIATE_TEST_SUITE_P(on, an_idle_waiter, ::testing::ValuesIn(all_deployments));
 
+class a_writer_behind_a_reader : public an_idle_waiter {
+ protected:
+  void SetUp() override {
+    held_ = holder_.acquire_shared(lock_keys[0]);
+    ASSERT_EQ(outcome_of(held_), "ok");
+    standby_.acquire_async(lock_keys[0], {.wait = wait_forever})
+        .then([this](const result<lease>& r) {
+          if (r) granted_at_ = world_.run.now();
+        });
+    world_.pass(1'000 * ms + world_.run.random.upto(2'000 * ms));
+  }
+};
+
+TEST_P(a_writer_behind_a_reader, only_renews_its_flag_and_is_woken_at_once) {
+  // An attempt and one rollback go out every 225 to 250 ms, and two joins every 2 s.
+  EXPECT_LE(calls_in_ten_seconds(), 45 * (3 + 1) + 5 * 2 + holder_calls_max);
+  ASSERT_EQ(outcome_of(held_->release()), "ok");
+  EXPECT_LT(takeover_after(world_.run.now()), 30 * ms);
+}
+
+TEST_P(a_writer_behind_a_reader, keeps_new_readers_out_all_the_time) {  // E3
+  lock_manager& other = world_.add_client();
+  for (int i = 0; i < 200; ++i) {
+    ASSERT_FALSE(was_granted(other.acquire_shared(lock_keys[0])));
+    world_.pass(20 * ms);
+  }
+}
+
+TEST_P(a_writer_behind_a_reader, takes_over_at_its_next_attempt_after_a_lost_wakeup) {
+  for (path& p : world_.machines[1].paths) p.deaf = world_.run.now() + 100 * ms;
+  ASSERT_EQ(outcome_of(held_->release()), "ok");
+  EXPECT_LT(takeover_after(world_.run.now()), 280 * ms);
+}
+
+TEST_P(a_writer_behind_a_reader, takes_over_when_the_entries_of_a_dead_reader_expire) {
+  for (path& p : world_.machines[0].paths) p.blocked_out = world_.run.now() + 20'000 * ms;
+  EXPECT_LT(takeover_after_a_crash(), 40 * ms);
+}
+
+INSTANTIATE_TEST_SUITE_P(on, a_writer_behind_a_reader, ::testing::ValuesIn(all_deployments));
+
 }  // namespace
 }  // namespace redlock::sim

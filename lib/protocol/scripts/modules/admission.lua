@@ -1,4 +1,4 @@
--- Decides whether a request may enter a hash (E3, E5, E7). Needs hash.lua.
+-- Decides whether a request may enter a hash (E3, E5, E7). Needs hash.lua and permits.lua.
 
 local flag_ttl = 500
 -- One flag is enough to stop newcomers. The others cover for a writer that gives up.
@@ -79,12 +79,7 @@ local function slot_obstacle(lock, request)
   local taken = lock.holders[request.field] or not has_option(request, HAS_TURN) and
     lock.reservations[reservation_field(request.mode, request.field)]
   if not taken and #request.field <= PERMIT_FIELD_MAX then return nil end
-  local free, next_end = free_slots(lock, request.mode)
-  if string.find(free, '1', 1, true) then
-    return taken and {text = taken.token, deadline = taken.deadline, free = free}
-  end
-  return {text = string.format('others, who have all %d permits', #free), deadline = next_end,
-    slot_token = taken and taken.token}
+  return permit_obstacle(taken, free_slots(lock, request.mode))
 end
 
 local function describe_holder(holder, mode)

@@ -42,8 +42,8 @@ local function are_missing(first, last)
     redis.pcall('EXISTS', unpack(KEYS, first, last)) == 0
 end
 
--- Returns the value of each item's key. Anything but a string means that the item must run alone.
-local function read_locks(count)
+-- Returns the values of the first keys. Anything but a string means that the item must run alone.
+local function read_keys(count)
   if may_call('MGET', KEYS[1]) then return redis.pcall('MGET', unpack(KEYS, 1, count)) end
   local values = {}
   for item = 1, count do values[item] = redis.pcall('GET', KEYS[item]) end

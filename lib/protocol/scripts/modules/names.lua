@@ -20,6 +20,7 @@ local IGNORES_STALE_KEY = 's'  -- It wakes a waiter even if the key has another 
 local OVERTOOK = 'v'  -- Its lease got ahead of a woken waiter, so it wakes no other (W13).
 local PROMPTS_WAITER = 'b'  -- It is a rollback, and only tells the first waiter to poll (W9).
 local KEEPS_FLAG = 'k'  -- Its client still waits, so its flag stays (E3).
+local MAY_HAVE_OTHER_SLOTS = 'e'  -- An earlier attempt may have left another permit (R4).
 -- Of a leave:
 local PASSES_NO_TURN = 't'  -- The waiter was granted, perhaps without this node.
 
@@ -40,6 +41,9 @@ local PERMIT_FIELD_MAX = 2
 -- Only a semaphore's mode is longer: 'p' and then its number of permits.
 local NON_PERMIT_LENGTH = 1
 local PERMITS_START = 2
+
+-- A release reserves the lock for this many ms (W2).
+local RESERVED_MS = '100'
 
 -- A reply has at most this much of a value, since another program's may be of any length.
 local TOKEN_BYTES_MAX = 512

@@ -66,6 +66,7 @@ end
 
 -- From the arguments of both release scripts.
 local function release_request(keys, arguments)
+  if keys[2] and not arguments[2] then arguments = {arguments[1], RESERVED_MS, '0'} end
   local token, window = arguments[1], tonumber(arguments[2] or 0) and arguments[2] or '0'
   return {key = keys[1], queue = keys[2], token = token, handed = window == '0' and '' or token,
     window = window, elapsed = arguments[3] or '', options = arguments[4] or '',
