@@ -1,8 +1,15 @@
 // bench_counts: the workloads whose instructions and bytes bench/counts counts, on the nodes in
 // REDLOCK_NODES. It reads one request from each line of its input, and answers with one line:
 //
-//     KIND BATCH ROUNDS    acquires BATCH locks of that kind and releases them, ROUNDS times
-//     held BATCH ROUNDS    acquires BATCH × ROUNDS plain locks, and prints the heap bytes for each
+//     pairs KIND N ROUNDS  acquires N locks of that kind and releases them, ROUNDS times
+//     bytes KIND N ROUNDS  acquires N × ROUNDS locks, and prints the heap bytes for each
+//     keep KIND N 1        releases the kept leases, and keeps N locks instead
+//     crowd KIND N 1       the same, but all N leases are for the resource "hot"
+//     set plain N 1        the same, with one set of N resources that renews itself
+//     renew KIND 1 ROUNDS  renews the kept leases, ROUNDS times
+//     await KIND 1 1       waits until the kept set has renewed itself
+//     hot KIND 1 ROUNDS    acquires and releases "hot", ROUNDS times
+//     wait KIND 1 N        waits in vain for "hot", with N attempts in quick succession
 //
 // One thread does everything, and each batch begins only when all nodes have answered the previous
 // one. So the machine's load cannot change how the commands are batched.
@@ -31,6 +38,7 @@ constexpr auto node_timeout = 20s;
 // A release costs more on the master that keeps the lock's queue, and the masters' random IDs
 // decide which one that is. With this many names, each master has close to its fair share.
 constexpr std::size_t names = 320;
+constexpr std::string_view hot = "hot";
 
 template <class T>
 void require(const redlock::result<T>& outcome) {
@@ -64,15 +72,69 @@ class workload {
   }
 
   // Includes the `lease` objects.
-  std::size_t bytes_per_lease(std::size_t batch, int rounds) {
+  std::size_t bytes_per_lease(const lock_kind& kind, std::size_t batch, int rounds) {
     const std::size_t before = heap_bytes();
     std::vector<redlock::lease> leases(batch * static_cast<std::size_t>(rounds));
     for (std::size_t first = 0; first < leases.size(); first += batch) {
-      acquire({}, std::span(leases).subspan(first, batch), first);
+      acquire(kind, std::span(leases).subspan(first, batch), first);
     }
     const std::size_t bytes = (heap_bytes() - before) / leases.size();
     release(leases);
     return bytes;
+  }
+
+  void keep(lock_kind kind, std::size_t count, bool is_one_resource) {
+    replace_kept(count);
+    kind.how.renewal = redlock::renewal::manual();
+    if (!is_one_resource) return acquire(kind, kept_, 0);
+    for (redlock::lease& one : kept_) {
+      start_acquire(kind, hot, one);
+      await(1);
+    }
+  }
+
+  void keep_set(std::size_t count) {
+    replace_kept(1);
+    std::vector<std::string> resources(count);
+    for (std::size_t i = 0; i < count; ++i) resources[i] = "set:" + std::to_string(i);
+    store(locks_.acquire_async(resources, {.ttl = ttl, .renewal = redlock::renewal::every(2s)}),
+          kept_.front());
+    await(1);
+  }
+
+  void await_renewal() {
+    const auto before = kept_.front().expires_at();
+    while (kept_.front().expires_at() == before) await(0);
+  }
+
+  void renew(int rounds) {
+    for (int round = 0; round < rounds; ++round) {
+      for (redlock::lease& one : kept_) {
+        one.renew_async().then([this](const redlock::result<void>& r) { on_result(r); });
+      }
+      await(kept_.size());
+    }
+  }
+
+  void hot_pairs(const lock_kind& kind, int rounds) {
+    for (int round = 0; round < rounds; ++round) {
+      redlock::lease one;
+      start_acquire(kind, hot, one);
+      await(1);
+      release({&one, 1});
+    }
+  }
+
+  void wait(lock_kind kind, int attempts) {
+    kind.how.wait = redlock::wait_forever;
+    kind.how.max_attempts = static_cast<std::uint32_t>(attempts);
+    kind.how.policy = redlock::retry_policy::fixed;
+    kind.how.retry_delay = 1ms;
+    locks_.acquire_async(hot, kind.how).then([this](const redlock::result<redlock::lease>& r) {
+      if (r || r.error().code() != redlock::errc::held_by_other) std::_Exit(1);
+      --unfinished_;
+    });
+    await(1);
   }
 
  private:
@@ -90,18 +152,28 @@ class workload {
     return o;
   }
 
-  void acquire(lock_kind kind, std::span<redlock::lease> leases, std::size_t number) {
-    kind.how.ttl = ttl;
-    for (redlock::lease& one : leases) {
-      const std::string name = "pair:" + std::to_string(number++);
-      (kind.is_shared ? locks_.acquire_shared_async(name, kind.how)
-                      : locks_.acquire_async(name, kind.how))
-          .then([this, &one](redlock::result<redlock::lease> granted) {
-            on_result(granted);
-            one = *std::move(granted);
-          });
-    }
+  void acquire(const lock_kind& kind, std::span<redlock::lease> leases, std::size_t number) {
+    for (redlock::lease& one : leases) start_acquire(kind, "pair:" + std::to_string(number++), one);
     await(leases.size());
+  }
+
+  void start_acquire(lock_kind kind, std::string_view name, redlock::lease& into) {
+    kind.how.ttl = ttl;
+    store(kind.is_shared ? locks_.acquire_shared_async(name, kind.how)
+                         : locks_.acquire_async(name, kind.how),
+          into);
+  }
+
+  void store(redlock::operation<redlock::lease>&& acquiring, redlock::lease& into) {
+    std::move(acquiring).then([this, &into](redlock::result<redlock::lease> granted) {
+      on_result(granted);
+      into = *std::move(granted);
+    });
+  }
+
+  void replace_kept(std::size_t count) {
+    release(kept_);
+    kept_ = std::vector<redlock::lease>(count);
   }
 
   void release(std::span<redlock::lease> leases) {
@@ -137,6 +209,7 @@ class workload {
   std::size_t unfinished_ = 0;
   std::size_t next_name_ = 0;
   redlock::lock_manager locks_;
+  std::vector<redlock::lease> kept_;
 };
 
 }  // namespace
@@ -146,16 +219,21 @@ int main() {
                                                {"fenced", {.how = {.fenced = true}}},
                                                {"reader", {.is_shared = true}},
                                                {"owner", {.how = {.owner = "me"}}},
-                                               {"permit", {.how = {.permits = 10}}}};
+                                               {"permit", {.how = {.permits = 10}}},
+                                               {"of_64", {.how = {.permits = 64}}}};
   workload work;
-  std::string name;
-  std::size_t batch = 0;
-  for (int rounds = 0; std::cin >> name >> batch >> rounds;) {
-    if (name == "held") {
-      std::cout << work.bytes_per_lease(batch, rounds);
-    } else {
-      work.counted_pairs(kinds.at(name), batch, rounds);
-    }
+  std::string verb, name;
+  std::size_t count = 0;
+  for (int rounds = 0; std::cin >> verb >> name >> count >> rounds;) {
+    const lock_kind& kind = kinds.at(name);
+    if (verb == "pairs") work.counted_pairs(kind, count, rounds);
+    if (verb == "bytes") std::cout << work.bytes_per_lease(kind, count, rounds);
+    if (verb == "keep" || verb == "crowd") work.keep(kind, count, verb == "crowd");
+    if (verb == "set") work.keep_set(count);
+    if (verb == "renew") work.renew(rounds);
+    if (verb == "await") work.await_renewal();
+    if (verb == "hot") work.hot_pairs(kind, rounds);
+    if (verb == "wait") work.wait(kind, rounds);
     std::cout << std::endl;  // NOLINT(performance-avoid-endl): the caller waits for this line
   }
 }
