@@ -13,7 +13,7 @@ namespace {
 // The slowest replies that a lease with the default TTL survives, by docs/guarantees.md.
 struct slowest_replies {
   ns master = 4'000 * ms;
-  ns cluster_master = 2'400 * ms;
+  ns cluster_master = 2'200 * ms;  // The witness window, less the pause between two polls (V3, V4).
   ns sentinel = 1'300 * ms;
 };
 constexpr ns outage_max = 3'000 * ms;
