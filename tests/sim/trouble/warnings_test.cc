@@ -141,5 +141,25 @@ INSTANTIATE_TEST_SUITE_P(on, a_warning,
                          ::testing::Values(deployment_kind::standalone, deployment_kind::one_group,
                                            deployment_kind::whole_cluster));
 
+// Without INFO, the client cannot tell that the servers have restarted, so its release reports a
+// loss. But the new connections are guarded, and the operator needs no further warning (D3).
+TEST(an_unverified_node, gets_no_warning_for_keys_that_it_lost_before_its_guard) {
+  default_world world(deployment_kind::standalone);
+  lock_manager& locks = world.add_client();
+  result<lease> held = locks.acquire(lock_keys[0], {.renewal = renewal::manual()});
+  ASSERT_EQ(outcome_of(held), "ok");
+  world.pass(20 * ms);
+  for (path& p : world.machines[0].paths) p.user.may_use_info = false;
+  for (server& s : world.nodes.servers()) s.lose_locks();
+  world.cut();
+  world.pass(1'000 * ms);
+  ASSERT_EQ(locks.metrics().voters, 0U);
+  EXPECT_EQ(held->release().error().code(), errc::lost);
+  world.pass(20 * ms);
+  for (const node_status& n : locks.nodes()) {
+    for (const node_warning& w : n.warnings) EXPECT_NE(w.code, "lost_keys");
+  }
+}
+
 }  // namespace
 }  // namespace redlock::sim
