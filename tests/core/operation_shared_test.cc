@@ -94,6 +94,18 @@ TEST(AWriter, AttemptsInsteadOfPollingWhileOthersRead) {  // E3: only an attempt
   EXPECT_LE(c.clock(), started + flag_renewal + 1ms);
 }
 
+TEST(AWriter, FarBackInTheQueueAttemptsWheneverItPollsWhileOthersRead) {  // E3
+  conversation c(waiting(lock_mode::exclusive), led_by(1));
+  c.acquire();
+  readers_refuse(c);
+  c.join_as_shared(1, 12);
+  while (c.unanswered(1).empty()) c.pass(1ms);
+  ASSERT_EQ(c.op().attempt(), 1U);
+  c.join_as_shared(1, 10);  // It has moved up.
+  c.pass(1ms);
+  EXPECT_EQ(c.op().attempt(), 2U);
+}
+
 TEST(AReader, MindsFlagsUntilItIsCalled) {  // E3
   conversation c(waiting(lock_mode::shared), led_by(1));
   c.acquire();
