@@ -189,7 +189,7 @@ TEST(Operation, DoesNotLetLatenessAddUp) {  // N6, B45
   conversation c = held(renewing(every));
   nanoseconds start = 0ns;
   for (int i = 0; i < 10'000; ++i) {
-    ASSERT_GT(c.wakes_at() - start, every - every / 10 - every / 1000);
+    ASSERT_GT(c.wakes_at() - start, every - every / 10);
     ASSERT_LE(c.wakes_at() - start, every);
     c.skip(c.wakes_at() - c.clock() + late_most * (i % 10) / 9);
     c.wake();
@@ -202,16 +202,37 @@ TEST(Operation, DoesNotLetLatenessAddUp) {  // N6, B45
   EXPECT_EQ(c.times(event::renewed), 10'000);
 }
 
-TEST(Operation, SpreadsTheRenewalsOfLeasesTakenTogether) {  // N6
+// The sorted times at which 1,000 leases that were granted together renew, every 300 ms.
+std::vector<nanoseconds> first_renewals(std::uint16_t steps) {
+  lock_config config = renewing(300ms);
+  config.renewal_steps = steps;
   std::vector<nanoseconds> first;
   for (std::uint64_t who = 1; who <= 1000; ++who) {
-    conversation c(renewing(300ms), all_up(3), {who * 0x9e3779b97f4a7c15U, who});
+    conversation c(config, all_up(3), {who * 0x9e3779b97f4a7c15U, who});
     c.acquire();
     c.answer_all(answer::yes);
     first.push_back(c.wakes_at());
   }
   std::ranges::sort(first);
-  EXPECT_GE(first.front(), 269ms);
+  return first;
+}
+
+TEST(Operation, SpreadsRenewalsOverTheStepsOfACoarseGrid) {  // N6
+  const std::vector<nanoseconds> first = first_renewals(renewal_steps_min);
+  EXPECT_GE(first.front(), 270ms);
+  EXPECT_LE(first.back(), 300ms);
+  for (const nanoseconds at : first) {
+    const auto later = std::ranges::upper_bound(first, at);
+    ASSERT_LT(later - std::ranges::lower_bound(first, at), 250);
+    if (later != first.end()) {
+      ASSERT_GT(*later - at, 300ms / 65);
+    }
+  }
+}
+
+TEST(Operation, SpreadsTheRenewalsOfLeasesTakenTogether) {  // N6
+  const std::vector<nanoseconds> first = first_renewals(renewal_steps_max);
+  EXPECT_GE(first.front(), 270ms);
   EXPECT_LE(first.back(), 300ms);
   for (int tenth = 0; tenth < 10; ++tenth) {
     const auto from = 270ms + tenth * 3ms;

@@ -90,14 +90,15 @@ redlock_test(trouble_test
   SOURCES trouble/contention_test.cc trouble/fairness_test.cc trouble/fleet_test.cc
     trouble/hot_lock.cc trouble/hot_lock_test.cc trouble/hung_connection_test.cc
     trouble/idle_waiter_test.cc trouble/inspection_test.cc trouble/random_trouble_test.cc
-    trouble/reconnect_test.cc trouble/retention_test.cc trouble/slow_route_test.cc
-    trouble/split_vote_test.cc trouble/time_limit_test.cc trouble/warnings_test.cc
+    trouble/reconnect_test.cc trouble/renewal_test.cc trouble/retention_test.cc
+    trouble/slow_route_test.cc trouble/split_vote_test.cc trouble/time_limit_test.cc
+    trouble/warnings_test.cc
   LINK sim_world LABEL sim)
 redlock_compile_in_large_units(sim_test trouble_test)
 if(REDLOCK_SANITIZE)  # these need tens of thousands of script calls, or many new clients
   redlock_slow_cases(trouble_test a_busy_lock.* early_wakeups.* a_split_vote.* */a_distant_waiter.*
     */waiting_clients.* */a_reconnect.during_the_first_contact_* */a_slow_route.*
-    late_replies.* */expiring_counters.* lasting_overload.* waits_that_end.*
+    late_replies.* */expiring_counters.* lasting_overload.* waits_that_end.* automatic_renewals.*
     *a_hot_lock* calls_that_start_late.* */a_time_limit.on_*
     */a_time_limit.blames_* */a_time_limit.does_not_* */a_time_limit.leaves_*
     */a_time_limit.of_any_* */a_time_limit.ends_the_wait_for_admission*)

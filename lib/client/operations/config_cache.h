@@ -1,15 +1,19 @@
 // config_cache: lets sessions with equal settings share one lock_config, to save memory. It also
-// keeps each key's recent hold times, for the retry policies that use them.
+// adds what depends on the client's other locks: each key's recent hold times, for the retry
+// policies that use them, and the grid of renewals.
 
 #ifndef REDLOCK_LIB_CLIENT_OPERATIONS_CONFIG_CACHE_H
 #define REDLOCK_LIB_CLIENT_OPERATIONS_CONFIG_CACHE_H
 
+#include <algorithm>
+#include <bit>
 #include <memory>
 #include <string>
 #include <unordered_map>
 
 #include "core/waiting/backoff.h"
 #include "core/waiting/lock_config.h"
+#include "protocol/batch.h"
 
 namespace redlock::client {
 
@@ -20,9 +24,18 @@ class config_cache {
   std::shared_ptr<const core::lock_config> shared(core::lock_config config,
                                                   const std::string& key) {
     if (config.retry.needs_hold_times()) config.usual_hold = holds_of(key).usual();
+    config.renewal_steps = renewal_steps_;
     if (last_ == nullptr || *last_ != config)
       last_ = std::make_shared<const core::lock_config>(config);
     return last_;
+  }
+
+  // Chooses the grid of later sessions, so that each step has about one batch of renewals. A fuller
+  // step saves nothing more, and makes acquires wait behind it (N6).
+  void on_lock_count(std::size_t locks) noexcept {
+    renewal_steps_ = static_cast<std::uint16_t>(
+        std::clamp<std::size_t>(std::bit_ceil(locks) / protocol::batch_items_max,
+                                core::renewal_steps_min, core::renewal_steps_max));
   }
 
   // True if hold times should be measured for this lock. They are not measured for a semaphore,
@@ -47,6 +60,7 @@ class config_cache {
   // The most keys for which hold times are kept, at a kilobyte each.
   static constexpr std::size_t holds_max = 1024;
 
+  std::uint16_t renewal_steps_ = core::renewal_steps_min;
   std::shared_ptr<const core::lock_config> last_;
   std::unordered_map<std::string, core::hold_times> holds_;
 };

@@ -129,13 +129,14 @@ time_point held_lease::next_timer() const noexcept {
 
 // Schedules the next automatic renewal. The interval counts from the start of the last successful
 // round, so that delays do not add up (N6). It is shortened at random by up to a tenth, to spread
-// out leases that were granted together. The resulting time is rounded, so that renewals that are
-// close together share one write.
+// out leases that were granted together. That includes rounding the time down to a grid, so that
+// renewals that are close together share a batch.
 void held_lease::schedule_renewal() noexcept {
   if (!renews()) return;
   const nanoseconds every = config().renew_every;
-  renew_at_ = confirmed_at_ + every - between(nanoseconds{0}, every / 10, context_.random());
-  renew_at_ -= nanoseconds{renew_at_.time_since_epoch().count() % (every.count() / 1024 + 1)};
+  const nanoseconds step = every / renewal_steps_max * (renewal_steps_max / config().renewal_steps);
+  renew_at_ = confirmed_at_ + every - between(nanoseconds{0}, every / 10 - step, context_.random());
+  renew_at_ -= renew_at_.time_since_epoch() % std::max(step, nanoseconds{1});
 }
 
 void held_lease::on_config_changed(time_point now) noexcept {

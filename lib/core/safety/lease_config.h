@@ -12,6 +12,11 @@ namespace redlock::core {
 // renewals (N9).
 inline constexpr milliseconds default_attempt_limit{5000};
 
+// The steps into which the grid of renewals divides their interval (N6). Each number of steps is a
+// power of two, so that a finer grid has all times of a coarser one.
+inline constexpr std::uint16_t renewal_steps_min = 64;
+inline constexpr std::uint16_t renewal_steps_max = 1024;
+
 // Returns how far the clocks of a client and a node may drift apart during `ttl`, rounded up.
 [[nodiscard]] nanoseconds drift_of(milliseconds ttl, double drift_factor) noexcept;
 
@@ -35,6 +40,7 @@ struct lease_config {
   bool fenced = false;
   lock_mode mode = lock_mode::exclusive;
   permit_count permits = 0;  // The size of the semaphore; 0 for other locks.
+  std::uint16_t renewal_steps = renewal_steps_min;
 
   friend bool operator==(const lease_config&, const lease_config&) = default;
 
