@@ -20,7 +20,7 @@ class script_cache {
  public:
   enum class state : std::uint8_t {
     text_only,  // the server may not run it by digest
-    missing,    // the next call carries the text, which the server then keeps
+    missing,    // the next call carries the text, which the server then caches
     cached,
   };
 
@@ -40,8 +40,10 @@ class script_cache {
   // Neither of these two changes a script that is `text_only`.
   void on_ran(std::size_t index) noexcept { change(index, state::missing, state::cached); }
   void on_unknown(std::size_t index) noexcept { change(index, state::cached, state::missing); }
-  // Marks all scripts as missing, since a server loses them together. A call that had to find this
-  // out by its own NOSCRIPT could be overtaken by later calls (B3).
+  // Marks all scripts as missing after a NOSCRIPT. SCRIPT FLUSH removes them all, and a call that
+  // had to find this out by its own NOSCRIPT could be overtaken by later calls (B3). Redis 7.4 and
+  // Valkey 8 also evict single scripts that EVAL has cached. The reply does not tell the two cases
+  // apart, and a wrong guess only sends each text once more.
   void on_lost() noexcept;
   void on_digests_refused() noexcept;
 
