@@ -76,7 +76,7 @@ target_link_libraries(bench_contention PRIVATE short_guards)
 
 add_executable(bench_maintenance EXCLUDE_FROM_ALL bench_maintenance.cc lock_users.cc)
 target_include_directories(bench_maintenance PRIVATE ${PROJECT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/tests)
-target_link_libraries(bench_maintenance PRIVATE live_fixture)
+target_link_libraries(bench_maintenance PRIVATE live_fixture redlock_internals)
 redlock_test_code(bench_maintenance)
 add_dependencies(slow bench_maintenance)
 

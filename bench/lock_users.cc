@@ -6,7 +6,7 @@
 #include <stdexcept>
 #include <thread>
 
-#include "redlock/detail/deployment_format.h"
+#include "core/safety/lanes.h"
 
 namespace redlock::bench {
 namespace {
@@ -32,7 +32,7 @@ lock_users::lock_users(const std::string& nodes)
   std::map<std::size_t, std::string> by_lane;
   for (int i = 0; by_lane.size() < lanes; ++i) {
     const std::string name = "new/" + std::to_string(i);
-    by_lane.emplace(detail::lane_of_resource(name), name);
+    by_lane.emplace(core::lane_of(name), name);
   }
   for (const auto& [lane, name] : by_lane) probes_.push_back({name});
 }

@@ -106,6 +106,17 @@ else()
 endif()
 target_link_options(redlock PRIVATE ${stay_loaded})
 
+# For the tool and for tests, which also use what a shared library hides.
+add_library(redlock_internals INTERFACE)
+target_include_directories(redlock_internals INTERFACE . ${PROJECT_SOURCE_DIR}/include)
+target_link_libraries(redlock_internals INTERFACE ${dependencies} Threads::Threads)
+if(BUILD_SHARED_LIBS)
+  target_sources(redlock_internals INTERFACE
+    $<TARGET_OBJECTS:redlock> $<TARGET_OBJECTS:redlock_core>)
+else()
+  target_link_libraries(redlock_internals INTERFACE redlock)
+endif()
+
 # The C API. Its shared library contains the static C++ library, or needs the shared one.
 add_library(redlock_c_objects OBJECT ${c_sources})
 target_include_directories(redlock_c_objects PRIVATE . ${PROJECT_SOURCE_DIR}/include)

@@ -110,6 +110,15 @@ redlock_dep = declare_dependency(
   include_directories: include, link_with: redlock, dependencies: threads)
 meson.override_dependency('redlock', redlock_dep)
 
+# For the tool, which also uses what a shared library hides.
+redlock_internals = declare_dependency(
+  include_directories: [internal, include],
+  link_with: static_library('redlock_internals',
+    objects: redlock.extract_all_objects(recursive: true),
+    link_whole: [redlock_core] + unit_libraries,
+    build_by_default: false),
+  dependencies: [hiredis, libuv, openssl, threads])
+
 # The C API. Its shared library contains the static C++ library, or needs the shared one.
 redlock_c = shared_library('redlock-c',
   link_whole: redlock_c_objects,

@@ -2,7 +2,6 @@
 find_package(CLI11 REQUIRED)
 find_package(fmt REQUIRED)
 find_package(nlohmann_json REQUIRED)
-redlock_find_dependency(libuv 1.42)  # for the relays; the library has found it already
 
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS sources.txt)
 file(STRINGS sources.txt sources REGEX "^[^#]")
@@ -10,25 +9,19 @@ add_executable(redlock_tool)
 target_include_directories(redlock_tool PRIVATE redlock)
 set_target_properties(redlock_tool PROPERTIES OUTPUT_NAME redlock)
 target_link_libraries(redlock_tool PRIVATE
-  redlock::redlock redlock_flags redlock_dependency::libuv CLI11::CLI11 fmt::fmt
-  nlohmann_json::nlohmann_json)
+  redlock_internals redlock_flags CLI11::CLI11 fmt::fmt nlohmann_json::nlohmann_json)
 
-# These include CLI11 and the JSON library. On their own, they are rarely compiled again.
-set(wrappers redlock/arguments/parser.cc redlock/output/json.cc)
+# Only this file includes CLI11. On its own, it is rarely compiled again.
+set(parser redlock/arguments/parser.cc)
 file(STRINGS sources.txt diagnostics REGEX "^redlock/diagnostics/")
 file(STRINGS sources.txt sandbox REGEX "^redlock/(faults|sandbox)/")
-list(REMOVE_ITEM sources ${diagnostics} ${sandbox} ${wrappers})
+list(REMOVE_ITEM sources ${diagnostics} ${sandbox} ${parser})
 redlock_add_unit(redlock_tool commands ${sources})
 redlock_add_unit(redlock_tool diagnostics ${diagnostics})
 redlock_add_unit(redlock_tool sandbox ${sandbox})
-redlock_add_unit(redlock_tool wrappers ${wrappers})
+redlock_add_unit(redlock_tool parser ${parser})
 
 if(REDLOCK_INSTALL)
-  if(BUILD_SHARED_LIBS)
-    # It finds the library that is installed with it, wherever both are moved.
-    file(RELATIVE_PATH to_library ${CMAKE_INSTALL_FULL_BINDIR} ${CMAKE_INSTALL_FULL_LIBDIR})
-    set_target_properties(redlock_tool PROPERTIES INSTALL_RPATH "$ORIGIN/${to_library}")
-  endif()
   install(TARGETS redlock_tool RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
   install(FILES redlock/redlock.1 DESTINATION ${CMAKE_INSTALL_MANDIR}/man1)
   install(FILES redlock/completion/redlock.bash RENAME redlock

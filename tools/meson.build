@@ -7,20 +7,6 @@ cli11 = dependency('CLI11', required: tools)
 fmt = dependency('fmt', required: tools)
 json = dependency('nlohmann_json', required: tools)
 
-# It finds a shared library that is installed with it, wherever both are moved.
-to_library = get_option('libdir')
-if is_static
-  to_library = ''
-elif not to_library.startswith('/') and not get_option('bindir').startswith('/')
-  up = '$ORIGIN'
-  foreach _ : get_option('bindir').split('/')
-    up += '/..'
-  endforeach
-  to_library = up / to_library
-else
-  to_library = get_option('prefix') / to_library
-endif
-
 if cli11.found() and fmt.found() and json.found()
   tool_sources = []
   foreach line : fs.read('sources.txt').split('\n')
@@ -30,9 +16,8 @@ if cli11.found() and fmt.found() and json.found()
   endforeach
   executable('redlock', tool_sources,
     include_directories: 'redlock',
-    dependencies: [redlock_dep, libuv, cli11, fmt, json],
+    dependencies: [redlock_internals, cli11, fmt, json],
     cpp_args: flags,
-    install_rpath: to_library,
     install: is_top_level)
   if is_top_level
     install_man('redlock/redlock.1')

@@ -1,6 +1,4 @@
-// Gives the tool the library's own stored format, slot table and directory.
-
-#include "redlock/detail/deployment_format.h"
+#include "api/deployment_format.h"
 
 #include <algorithm>
 #include <map>
@@ -19,10 +17,10 @@
 namespace redlock::detail {
 namespace {
 
-std::vector<std::string_view> fields_of(const reply& list) {
+std::vector<std::string_view> fields_of(const protocol::reply& list) {
   std::vector<std::string_view> fields;
   fields.reserve(list.items.size());
-  for (const reply& item : list.items) fields.emplace_back(item.text);
+  for (const protocol::reply& item : list.items) fields.emplace_back(item.text);
   return fields;
 }
 
@@ -31,13 +29,13 @@ std::optional<protocol::topology_report> read_sentinel_poll(const endpoint& of,
   std::optional<protocol::topology_report> report =
       protocol::read_sentinel_master(fields_of(poll.said));
   if (!report) return {};
-  if (poll.peers.is == reply::type::list) {
+  if (poll.peers.is == protocol::reply::type::list) {
     auto& peers = report->peers.emplace();
-    for (const reply& row : poll.peers.items) {
+    for (const protocol::reply& row : poll.peers.items) {
       peers.push_back(protocol::read_sentinel_peer(fields_of(row)));
     }
   }
-  for (const reply& row : poll.replicas.items) {
+  for (const protocol::reply& row : poll.replicas.items) {
     report->replicas.push_back(protocol::read_sentinel_replica(fields_of(row)));
   }
   report->set_sentinel(core::hash_of(poll.sentinel_id), poll.asked, of);
@@ -112,16 +110,7 @@ void compare_replies(const std::map<std::size_t, core::witness_reply>& by_poll,
 
 }  // namespace
 
-std::string queue_key(std::string_view lock_key) { return protocol::queue_key(lock_key); }
-std::string fence_key(std::string_view lock_key) { return protocol::fence_key(lock_key); }
-std::string wakeup_channel(std::string_view id) {
-  return std::string(protocol::wakeup_prefix).append(id);
-}
-bool is_reserved_key(std::string_view key) noexcept { return protocol::is_reserved_key(key); }
-bool has_token_form(std::string_view value) noexcept { return protocol::has_token_form(value); }
-bool is_reservation(std::string_view value) noexcept { return protocol::is_reservation(value); }
-
-stored_hash read_stored_hash(const reply& fields) {
+stored_hash read_stored_hash(const protocol::reply& fields) {
   stored_hash hash;
   for (std::size_t i = 1; i < fields.items.size(); i += 2) {
     if (fields.items[i - 1].text == protocol::summary_field) continue;
@@ -138,24 +127,13 @@ stored_hash read_stored_hash(const reply& fields) {
   return hash;
 }
 
-std::vector<voting_slot> voting_slots(std::size_t votes) {
-  std::vector<voting_slot> all;
-  for (const core::hash_slot& slot : core::voting_slots(votes)) {
-    all.push_back({all.size() / votes, slot.number, std::string(slot.tag)});
-  }
-  return all;
-}
-
-std::size_t lane_of_resource(std::string_view resource) noexcept { return core::lane_of(resource); }
-
-words write_marker_command(std::string_view tag, std::string_view run_id, std::string_view replid,
-                           std::uint64_t epoch, std::chrono::milliseconds since_1970) {
+std::vector<std::string> write_marker_command(std::string_view tag, std::string_view run_id,
+                                              std::string_view replid, std::uint64_t epoch,
+                                              std::chrono::milliseconds since_1970) {
   std::string value = std::string(run_id).append(" ").append(replid);
   value += ' ' + std::to_string(epoch) + ' ' + std::to_string(since_1970.count());
   return {"SET", protocol::marker_key(tag), value};
 }
-
-bool may_hide_sentinels(const endpoint& e) { return protocol::may_hide_sentinels(e); }
 
 owner_table read_polls(const endpoint& of, const std::vector<witness_poll>& polls) {
   const bool is_cluster = of.topology == topology::cluster;

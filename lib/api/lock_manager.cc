@@ -11,10 +11,10 @@
 #include "api/lease/lease_state.h"
 #include "api/runtime/call.h"
 #include "api/runtime/runtime.h"
+#include "api/tool_access.h"
+#include "client/option_name.h"
 #include "protocol/reader.h"
 #include "protocol/stored_format.h"
-#include "redlock/detail/option_name.h"
-#include "redlock/detail/tool_access.h"
 
 namespace redlock {
 namespace {

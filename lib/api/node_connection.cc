@@ -1,6 +1,6 @@
 // Sends any commands to one node, and blocks for the replies.
 
-#include "redlock/detail/node_connection.h"
+#include "api/node_connection.h"
 
 #include <algorithm>
 #include <optional>
@@ -17,6 +17,7 @@
 #include "protocol/reader.h"
 #include "protocol/wire.h"
 #include "redlock/detail/condition.h"
+#include "util/connect_failure.h"
 
 namespace redlock::detail {
 namespace {
@@ -72,12 +73,6 @@ node_trouble cause_of(const std::runtime_error& error) noexcept {
                                  refused != nullptr ? refused->cause : node_trouble::unknown);
 }
 
-node_trouble trouble_of(std::string_view error) noexcept { return protocol::trouble_of(error); }
-
-std::string plain_error(std::string_view error) {
-  return std::string(protocol::plain_error(error));
-}
-
 struct node_connection::parts {
   parts(const client::settings& all, platform::route_request to)
       : request(std::move(to)), connect_timeout(all.connect_timeout), stream(connect_timeout) {
@@ -93,21 +88,22 @@ struct node_connection::parts {
     protocol::append_auth(out, who);
     const bool selects = request.to.database != 0;
     if (selects) protocol::append_command(out, {"SELECT", std::to_string(request.to.database)});
-    const std::vector<reply> said = exchange(out, selects ? 2 : 1);
-    if (said[0].is == reply::type::error && !who.password.empty()) {
-      const node_trouble kind = trouble_of(said[0].text);
+    const std::vector<protocol::reply> said = exchange(out, selects ? 2 : 1);
+    if (said[0].is == protocol::reply::type::error && !who.password.empty()) {
+      const node_trouble kind = protocol::trouble_of(said[0].text);
       throw connect_failure(
           kind == node_trouble::unknown ? node_trouble::login : kind,
           "authentication: " +
               protocol::explain_auth(said[0].text, protocol::password_hint(who.password)));
     }
-    for (const reply& r : said) {
-      if (r.is == reply::type::error) throw connect_failure(trouble_of(r.text), r.text);
+    for (const protocol::reply& r : said) {
+      if (r.is == protocol::reply::type::error)
+        throw connect_failure(protocol::trouble_of(r.text), r.text);
     }
   }
 
-  std::vector<reply> exchange(std::string_view out, std::size_t count) {
-    std::vector<reply> got;
+  std::vector<protocol::reply> exchange(std::string_view out, std::size_t count) {
+    std::vector<protocol::reply> got;
     while (got.size() < count) reader->feed(stream.transfer(out), got);
     got.resize(count);  // drops messages of a subscription
     return got;
@@ -136,7 +132,7 @@ node_connection::node_connection(node_connection&&) noexcept = default;
 node_connection& node_connection::operator=(node_connection&&) noexcept = default;
 node_connection::~node_connection() = default;
 
-std::vector<reply> node_connection::ask(const std::vector<words>& commands) {
+std::vector<protocol::reply> node_connection::ask(const std::vector<words>& commands) {
   parts_->stream.set_deadline(clock::now() + std::chrono::minutes{1});
   try {
     if (!parts_->reader) parts_->connect();
@@ -153,7 +149,7 @@ std::vector<reply> node_connection::ask(const std::vector<words>& commands) {
 
 std::string node_connection::name() const { return parts_->request.to.name(); }
 
-tls_dates node_connection::certificates() const { return parts_->stream.dates(); }
+platform::tls_dates node_connection::certificates() const { return parts_->stream.dates(); }
 
 std::string node_connection::address() const { return parts_->stream.peer(); }
 

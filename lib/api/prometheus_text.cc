@@ -25,7 +25,7 @@ std::string label_as_utf8(std::string_view bytes) {
   std::string text;
   while (!bytes.empty()) {
     const bool is_ascii = static_cast<unsigned char>(bytes.front()) < 0x80;
-    const std::size_t length = is_ascii ? 1 : util::text_character_length(bytes);
+    const std::size_t length = is_ascii ? 1 : util::first_text_character(bytes).length;
     text += length == 0 ? util::hex_escape(bytes.front()) : std::string(bytes.substr(0, length));
     bytes.remove_prefix(std::max<std::size_t>(length, 1));
   }

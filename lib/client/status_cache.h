@@ -9,9 +9,9 @@
 #include <string_view>
 #include <vector>
 
+#include "client/node_votes.h"
 #include "core/safety/messages.h"
 #include "platform/event_loop.h"
-#include "redlock/detail/node_votes.h"
 #include "redlock/event.h"
 #include "redlock/metrics.h"
 

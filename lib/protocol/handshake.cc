@@ -7,13 +7,13 @@
 #include <algorithm>
 #include <utility>
 
+#include "protocol/durability.h"
 #include "protocol/errors.h"
 #include "protocol/identity.h"
 #include "protocol/reader.h"
 #include "protocol/replies.h"
 #include "protocol/stored_format.h"
 #include "protocol/wire.h"
-#include "redlock/detail/durability.h"
 #include "util/text.h"
 
 namespace redlock::protocol {
@@ -142,7 +142,7 @@ void handshake::begin(std::string& out, const credentials& who, const endpoint& 
     ask(out, {"INFO", "persistence"}, &handshake::on_persistence);
     // The count of the load's errors is complete only once the load is known to be over.
     ask(out, {"INFO", "stats"}, &handshake::on_stats);
-    for (const char* const pattern : detail::durability_settings) {
+    for (const char* const pattern : durability_settings) {
       if (!s.only_observes) ask(out, {"CONFIG", "GET", pattern}, &handshake::on_config);
     }
   }
@@ -356,11 +356,11 @@ void handshake::check_durable_in(std::string_view info) {
 }
 
 void handshake::check_durable(std::string_view name, std::string_view value) {
-  if (!detail::contradicts_durable(name, value)) return;
+  if (!contradicts_durable(name, value)) return;
   server_.durable = false;
   server_.not_durable = std::string(name) + " is " + std::string(value);
   server_.warning =
-      "it is not durable, as declared: " + server_.not_durable + "; " + detail::durable_remedy;
+      "it is not durable, as declared: " + server_.not_durable + "; " + durable_remedy;
 }
 
 // If the user may not read the record, it counts as missing. A busy server may be hiding one,

@@ -16,8 +16,8 @@
 #include <utility>
 #include <vector>
 
-#include "redlock/detail/node_connection.h"
 #include "util/check.h"
+#include "util/connect_failure.h"
 
 namespace redlock::protocol {
 namespace {
@@ -47,25 +47,25 @@ void check_depth(int depth) {
   if (depth > depth_max) throw_not_redis();
 }
 
-detail::reply copy_of(const redisReply& r, int depth = 0) {
+reply copy_of(const redisReply& r, int depth = 0) {
   check_depth(depth);
-  detail::reply made;
+  reply made;
   switch (r.type) {
     case REDIS_REPLY_STRING:
     case REDIS_REPLY_STATUS:
-      made.is = detail::reply::type::text;
+      made.is = reply::type::text;
       made.text = text_of(r);
       break;
     case REDIS_REPLY_ERROR:
-      made.is = detail::reply::type::error;
+      made.is = reply::type::error;
       made.text = text_of(r);
       break;
     case REDIS_REPLY_INTEGER:
-      made.is = detail::reply::type::number;
+      made.is = reply::type::number;
       made.number = r.integer;
       break;
     case REDIS_REPLY_ARRAY:
-      made.is = detail::reply::type::list;
+      made.is = reply::type::list;
       for (std::size_t i = 0; i < r.elements; ++i)
         made.items.push_back(copy_of(*r.element[i], depth + 1));
       break;
@@ -272,7 +272,7 @@ copying_reader::copying_reader() : reader_(redisReaderCreate(), redisReaderFree)
   util::check(reader_ != nullptr);
 }
 
-void copying_reader::feed(std::string_view bytes, std::vector<detail::reply>& into) {
+void copying_reader::feed(std::string_view bytes, std::vector<reply>& into) {
   redisReaderFeed(reader_.get(), bytes.data(), bytes.size());
   for (;;) {
     void* parsed = nullptr;

@@ -10,14 +10,11 @@
 #include <string_view>
 #include <vector>
 
+#include "protocol/reply.h"
 #include "redlock/status.h"
 
 struct redisReader;
 struct redisReply;
-
-namespace redlock::detail {
-struct reply;
-}  // namespace redlock::detail
 
 namespace redlock::protocol {
 
@@ -63,7 +60,7 @@ class copying_reader {
   copying_reader();
 
   // Appends the replies that these bytes complete. Throws std::runtime_error if they are not RESP.
-  void feed(std::string_view bytes, std::vector<detail::reply>& into);
+  void feed(std::string_view bytes, std::vector<reply>& into);
 
  private:
   std::unique_ptr<redisReader, void (*)(redisReader*)> reader_;

@@ -10,7 +10,7 @@ if(TARGET redlock_tool)
   find_package(fmt REQUIRED)
   redlock_test(duration_test
     SOURCES duration_test.cc ${PROJECT_SOURCE_DIR}/tools/redlock/arguments/duration.cc
-    LINK redlock::redlock fmt::fmt LABEL unit)
+    LINK redlock_internals fmt::fmt LABEL unit)
   target_include_directories(duration_test PRIVATE ${PROJECT_SOURCE_DIR}/tools/redlock)
 endif()
 

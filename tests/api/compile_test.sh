@@ -31,13 +31,6 @@ for flags in -fexceptions '-fno-exceptions -fno-rtti'; do
   fi
 done
 
-# These are installed too, but accepted.cc does not reach them.
-if ! compile accepted.cc -fno-rtti -include redlock/detail/deployment_format.h; then
-  echo "$compiler -fno-rtti refuses the tool's headers:"
-  cat "$said"
-  failed=yes
-fi
-
 compile refused.cc || true
 marks=$(grep -n '// refused: ' refused.cc | sed 's/:.*refused: /:/')
 for mark in $marks; do

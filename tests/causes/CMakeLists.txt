@@ -6,7 +6,7 @@ endif()
 find_package(nlohmann_json REQUIRED)
 add_executable(causes_client client.cc)
 target_link_libraries(causes_client
-  PRIVATE redlock::redlock redlock_flags nlohmann_json::nlohmann_json)
+  PRIVATE redlock_internals redlock_flags nlohmann_json::nlohmann_json)
 redlock_test_code(causes_client)
 add_dependencies(causes_client redlock_tool clock_shim)
 

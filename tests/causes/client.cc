@@ -18,7 +18,8 @@
 #include <string_view>
 #include <vector>
 
-#include "redlock/detail/node_votes.h"
+#include "api/messages/remedies.h"
+#include "client/node_votes.h"
 #include "redlock/redlock.h"
 
 namespace {

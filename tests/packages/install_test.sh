@@ -18,7 +18,7 @@ apt_get update
 apt_get install "$packages"/{libredlock[0-9]*,redlock}_*.deb
 version=$(dpkg-query --show --showformat='${Version}' redlock)
 [[ $(redlock --version) = *"$version"* ]] || fail "the tool does not report version $version"
-[[ $(ldd /usr/bin/redlock) = *"libredlock.so.${version%.*} => /"* ]] || fail "unexpected soname"
+[[ $(ldconfig --print-cache) = *"libredlock.so.${version%.*} ("* ]] || fail "unexpected soname"
 for file in man/man1/redlock.1.gz bash-completion/completions/redlock \
   zsh/vendor-completions/_redlock; do
   [ -s "/usr/share/$file" ] || fail "/usr/share/$file is missing"

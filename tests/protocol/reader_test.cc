@@ -10,7 +10,6 @@
 #include <vector>
 
 #include "protocol/parsed.h"
-#include "redlock/detail/node_connection.h"
 
 namespace redlock::protocol {
 namespace {
@@ -141,7 +140,7 @@ TEST(copying_reader, rejects_deeply_nested_replies_whether_complete_or_not) {
   std::string nested;
   for (int depth = 0; depth < 100; ++depth) nested += "*1\r\n";
   for (const std::string& bytes : {nested, nested + ":1\r\n"}) {
-    std::vector<detail::reply> got;
+    std::vector<protocol::reply> got;
     EXPECT_THROW(copying_reader().feed(bytes, got), std::runtime_error);
   }
 }

@@ -14,13 +14,13 @@ redlock_test(diagnosis_test
     ${tool}/diagnostics/list_change.cc ${tool}/diagnostics/list_change_diagnosis.cc
     ${tool}/diagnostics/remedies.cc
     ${tool}/diagnostics/running_clients.cc ${tool}/diagnostics/vote_map.cc ${tool}/output/text.cc
-  LINK redlock::redlock fmt::fmt LABEL ${unit_unless_sanitized})
+  LINK redlock_internals fmt::fmt LABEL ${unit_unless_sanitized})
 target_include_directories(diagnosis_test PRIVATE ${PROJECT_SOURCE_DIR}/tools/redlock)
 
 redlock_test(random_faults_test
   SOURCES random_faults_test.cc ${tool}/faults/random_faults.cc ${tool}/faults/fault.cc
     ${tool}/arguments/duration.cc
-  LINK fmt::fmt LABEL ${unit_unless_sanitized})
+  LINK redlock_internals fmt::fmt LABEL ${unit_unless_sanitized})
 target_include_directories(random_faults_test PRIVATE ${tool})
 
 redlock_test(message_queue_test SOURCES message_queue_test.cc ${tool}/output/message_queue.cc
@@ -31,7 +31,8 @@ set(subjects change_gate doctor_servers durable once_per witness_memory)
 if(REDLOCK_TLS)
   list(APPEND subjects deployment replicas tls)
 endif()
-redlock_tests(tool_tests SUBJECTS ${subjects} PREFIX tool LINK live_fixture LABEL live)
+redlock_tests(tool_tests SUBJECTS ${subjects} PREFIX tool LINK live_fixture redlock_internals
+  LABEL live)
 target_compile_definitions(tool_tests PRIVATE REDLOCK_TOOL="$<TARGET_FILE:redlock_tool>")
 redlock_compile_in_large_units(diagnosis_test tool_tests)
 

@@ -1,6 +1,6 @@
 // `nodes --require all` as the gate between two failovers, and what the tool says during one.
 
-#include "redlock/detail/deployment_format.h"
+#include "core/safety/lanes.h"
 #include "support/deployments.h"
 #include "tool/run_tool.h"
 
@@ -101,7 +101,7 @@ TEST(the_gate, waits_until_the_source_of_a_migration_has_seen_its_result) {
   member& source = nodes[0];
   const std::string uri = nodes.uri(3, {nodes[1].address()});
   ASSERT_TRUE(gate(uri, "1m").is(0));
-  const std::string slot = std::to_string(detail::voting_slots(3).front().number);
+  const std::string slot = std::to_string(core::voting_slots(3).front().number);
 
   std::set<loopback_host> others;
   for (std::size_t other = 1; other < nodes.size(); ++other) {

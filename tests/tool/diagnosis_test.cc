@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "api/messages/remedies.h"
 #include "fake_survey.h"
 
 namespace redlock::tool {

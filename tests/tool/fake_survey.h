@@ -5,6 +5,7 @@
 
 #include <string>
 
+#include "core/safety/lanes.h"
 #include "diagnostics/topology_poll.h"
 
 namespace redlock::tool {
@@ -24,7 +25,7 @@ inline topology_poll cluster_survey(std::size_t masters, std::size_t votes = 3) 
     s.table.masters.push_back(fake_master(i));
     s.witnesses.push_back({fake_master(i)});
   }
-  for (const detail::voting_slot& slot : detail::voting_slots(votes)) {
+  for (const core::hash_slot& slot : core::voting_slots(votes)) {
     s.table.owners.push_back(fake_master(slot.number * masters / 16'384));
   }
   return s;

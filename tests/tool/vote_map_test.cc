@@ -34,7 +34,7 @@ TEST(a_vote_map, gives_each_entry_of_a_mixed_list_one_vote_in_every_lane) {
 TEST(a_vote_map, counts_a_key_only_under_a_tag_of_its_lane_on_the_owner) {
   const vote_map map = map_votes({fake_cluster(3)}, {cluster_survey(3)});
   const lane& own = map.lane_of("r");
-  const lane& other = map.lanes[(detail::lane_of_resource("r") + 1) % 32];
+  const lane& other = map.lanes[(core::lane_of("r") + 1) % 32];
   EXPECT_EQ(map.resource_of(own[0].server, own[0].tag + "r"), "r");
   EXPECT_FALSE(map.resource_of(own[1].server, own[0].tag + "r"));
   EXPECT_FALSE(map.resource_of(other[0].server, other[0].tag + "r"));

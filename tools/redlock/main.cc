@@ -3,14 +3,13 @@
 
 #include <exception>
 #include <system_error>
-#include <variant>
+#include <vector>
 
 #include "arguments/command_line.h"
 #include "arguments/process_arguments.h"
-#include "arguments/request.h"
+#include "commands/commands.h"
 #include "exit_code.h"
 #include "output/error_text.h"
-#include "output/node_warnings.h"
 #include "output/streams.h"
 #include "process/signals.h"
 #include "redlock/failure.h"
@@ -19,31 +18,17 @@ namespace {
 
 using namespace redlock::tool;
 
-struct perform {
-  int operator()(const text_request& r) const { return print(r.text), exit_code::ok; }
-  int operator()(run_request r) const {
-    if (!r.quiet) r.nodes.on_event = node_warning_printer();
-    return run(r);
-  }
-  int operator()(acquire_request r) const {
-    r.nodes.on_event = node_warning_printer();
-    return acquire(r);
-  }
-  int operator()(const renew_request& r) const { return renew(r); }
-  int operator()(const release_request& r) const { return release(r); }
-  int operator()(const status_request& r) const { return status(r); }
-  int operator()(const list_request& r) const { return list(r); }
-  int operator()(const top_request& r) const { return top(r); }
-  int operator()(const nodes_request& r) const { return r.prometheus ? probe(r.nodes) : nodes(r); }
-  int operator()(const doctor_request& r) const { return doctor(r); }
-  int operator()(const bench_request& r) const { return bench(r); }
-  int operator()(const sandbox_request& r) const { return sandbox(r); }
-  int operator()(const fault_request& r) const { return inject(r); }
-};
+// In the order of the help.
+std::vector<command> all_commands() {
+  return {run_command(),    acquire_command(), renew_command(),   release_command(),
+          status_command(), list_command(),    top_command(),     nodes_command(),
+          doctor_command(), bench_command(),   sandbox_command(), fault_command()};
+}
 
 int perform_and_report(int argc, char** argv) {
   try {
-    return std::visit(perform{}, parse_command_line(take_arguments(argc, argv)));
+    const action chosen = parse_command_line(all_commands(), take_arguments(argc, argv));
+    return chosen();
   } catch (const failed& e) {
     warn(e.what());
     return e.code();

@@ -3,11 +3,11 @@
 #include <algorithm>
 #include <system_error>
 
+#include "client/option_name.h"
 #include "platform/uv/input_file.h"
 #include "platform/uv/resolver.h"
 #include "platform/uv/tls.h"
-#include "redlock/detail/key_text.h"
-#include "redlock/detail/option_name.h"
+#include "util/key_text.h"
 
 namespace redlock::detail {
 namespace {
@@ -47,7 +47,7 @@ result<void> check_tls(const tls_names& names, const tls_options& tls, bool is_u
     return failure(errc::invalid_argument, names.server_name.text() + " has a zero byte");
   }
   // The name would be sent to the server in plain text, and shown when it does not match.
-  if (looks_like_key(tls.server_name)) {
+  if (util::looks_like_key(tls.server_name)) {
     return failure(errc::invalid_argument,
                    names.server_name.text() + " must be a host name, but looks like a key");
   }
@@ -62,7 +62,7 @@ class unopened_file final : public platform::uv::misconfigured {
 };
 
 std::string about_file(const std::string& path, const std::string& fault) {
-  return "the password file " + shown_path(path) + " " + fault;
+  return "the password file " + util::shown_path(path) + " " + fault;
 }
 
 [[noreturn]] void reject_file(const std::string& path, const std::string& fault) {

@@ -11,7 +11,7 @@
 #include <utility>
 #include <variant>
 
-#include "redlock/detail/option_name.h"
+#include "client/option_name.h"
 #include "redlock/result.h"
 
 namespace redlock::detail {

@@ -7,8 +7,8 @@
 #include "api/config/topology.h"
 #include "api/config/uri.h"
 #include "api/messages/connection_string_errors.h"
-#include "redlock/detail/key_text.h"
 #include "redlock/options.h"
+#include "util/key_text.h"
 #include "util/text.h"
 #include "util/user_input.h"
 
@@ -63,7 +63,7 @@ void parse_credentials(endpoint& e, std::string_view& rest) {
 }
 
 void check_no_key(std::string_view host) {
-  if (detail::looks_like_key(host)) reject_uri("the host looks like a key");
+  if (util::looks_like_key(host)) reject_uri("the host looks like a key");
 }
 
 void check_host(std::string_view host, bool is_ipv6) {

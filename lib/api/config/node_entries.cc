@@ -1,7 +1,7 @@
 // Compares the entries of a node list. "rediss://a,b,c/2" reads like one URI with three hosts, but
 // would send the password to b in plain text, and put only c into database 2.
 
-#include "redlock/detail/node_entries.h"
+#include "api/config/node_entries.h"
 
 #include <algorithm>
 #include <span>

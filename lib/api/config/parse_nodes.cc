@@ -9,10 +9,10 @@
 #include <vector>
 
 #include "api/config/deployment_uri.h"
+#include "api/config/node_entries.h"
 #include "api/config/uri.h"
 #include "api/messages/connection_string_errors.h"
 #include "platform/uv/saved_text.h"
-#include "redlock/detail/node_entries.h"
 #include "redlock/options.h"
 #include "util/text.h"
 #include "util/user_input.h"

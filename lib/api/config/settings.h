@@ -4,9 +4,9 @@
 #ifndef REDLOCK_LIB_API_CONFIG_SETTINGS_H
 #define REDLOCK_LIB_API_CONFIG_SETTINGS_H
 
+#include "client/option_name.h"
 #include "client/settings.h"
 #include "core/lock_operation.h"
-#include "redlock/detail/option_name.h"
 #include "redlock/options.h"
 #include "redlock/result.h"
 

@@ -7,7 +7,7 @@
 
 #include "api/lease/lease_state.h"
 #include "api/runtime/call.h"
-#include "redlock/detail/option_name.h"
+#include "client/option_name.h"
 
 namespace redlock {
 namespace {

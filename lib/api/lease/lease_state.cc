@@ -4,9 +4,9 @@
 #include "api/config/settings.h"
 #include "api/messages/printable.h"
 #include "client/operations/multi_lock_session.h"
+#include "client/option_name.h"
 #include "protocol/errors.h"
 #include "protocol/stored_format.h"
-#include "redlock/detail/option_name.h"
 
 namespace redlock::detail {
 namespace {

@@ -3,7 +3,8 @@
 #include "redlock/event.h"
 
 #include "api/messages/printable.h"
-#include "redlock/detail/node_votes.h"
+#include "api/messages/remedies.h"
+#include "client/node_votes.h"
 
 namespace redlock {
 namespace {

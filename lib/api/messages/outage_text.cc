@@ -5,8 +5,9 @@
 
 #include "api/messages/printable.h"
 #include "api/messages/remedies.h"
+#include "client/node_votes.h"
+#include "client/option_name.h"
 #include "core/safety/ballot.h"
-#include "redlock/detail/option_name.h"
 #include "redlock/status.h"
 #include "util/user_input.h"
 

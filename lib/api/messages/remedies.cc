@@ -3,8 +3,10 @@
 
 #include "api/messages/remedies.h"
 
+#include "api/messages/trouble_table.h"
+#include "client/node_votes.h"
+#include "client/option_name.h"
 #include "protocol/errors.h"
-#include "redlock/detail/option_name.h"
 
 namespace redlock::detail {
 namespace {
@@ -16,80 +18,11 @@ advice likely(const std::string& causes) {
   return {(has_several ? "likely causes: " : "likely cause: ") + causes};
 }
 
-advice or_doctor(advice a) {
-  a.needs_doctor = true;
-  return a;
-}
-
 advice advice_for(node_trouble t, answer a) {
-  using enum node_trouble;
-  switch (t) {
-    case unknown:
-    case lost_master:
-      break;
-    case silent:
-      return likely("a frozen or busy server, the network, a proxy");
-    case closed:
-      return likely("a restart, a proxy, CLIENT KILL");
-    case hangs_up:
-      return likely("a proxy without a backend, a port that needs TLS (rediss)");
-    case not_redis:
-      return likely("another service's port, a proxy in HTTP mode");
-    case no_descriptor:
-      return order("close files in this process, or raise its `ulimit -n`");
-    case no_thread:
-      return order("end threads in this process, or raise its limit of threads");
-    case slow_files:
-      return likely("an overloaded client, a slow file system");
-    case host_name:
-      return likely("a wrong host name, a DNS outage");
-    case tls:
-      if (a != answer::denied) return likely("a frozen or busy server, a port without TLS");
-      return order("correct the URI's scheme or the TLS settings");
-    case certificate:
-      return order("correct the certificates or TLS options");
-    case no_credentials:
-      return order("repair this client's password file or callback");
-    case login:
-      return order("correct the login");
-    case permission:
-      return or_doctor(order("complete the user's ACL"));
-    case protected_mode:
-      return order("set a password on the server and in all its clients");
-    case wrong_uri:
-      return likely("a wrong URI");
-    case too_old:
-      return order("upgrade the server");
-    case missing_command:
-      return or_doctor(likely("rename-command, a proxy"));
-    case evicts:
-      return order("give the locks a server of their own, with noeviction");
-    case max_clients:
-      return order("close idle connections or raise maxclients");
-    case loading:
-      return order("wait");
-    case busy_script:
-      return order("wait for the script, or have its owner end it");
-    case memory:
-      return order("free memory or raise maxmemory");
-    case persistence:
-      return order("repair the server's persistence");
-    case replicas:
-      return order("restore the replicas");
-    case fence_counter:
-      return order("set that key to the highest fence in use");
-    case cluster_down:
-      return likely("a slot without a running master, a partition");
-    case slot_moves:
-      return likely("a slot migration, a failover");
-    case paused:
-      return likely("a failover, CLIENT PAUSE WRITE");
-    case failover:
-      return or_doctor(likely("a failover or restart"));
-    case unseen_master:
-      return likely("Sentinels that cannot log in (auth-pass), the network");
-  }
-  return or_doctor({});
+  // Only a refusal shows that the two sides disagree about TLS.
+  if (t == node_trouble::tls && a != answer::denied)
+    return likely("a frozen or busy server, a port without TLS");
+  return brief_advice(t);
 }
 
 advice advice_for_timeout(const answer_cause& cause) {
@@ -136,7 +69,7 @@ advice advice_for(errc code, answer a, const answer_cause& cause, std::string_vi
     return order("complete the user's ACL if " + bare_option("key_prefix").text() + " is right");
   if (cause.trouble != node_trouble::unknown) return advice_for(cause.trouble, a);
   if (a == answer::duplicate || a == answer::unsent || a == answer::refused) return {};
-  if (a != answer::absent && a != answer::foreign) return or_doctor({});
+  if (a != answer::absent && a != answer::foreign) return {.needs_doctor = true};
   return code == errc::lost ? advice_for_missing_key(cause)
                             : order("find the program that owns the key");
 }

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "client/operations/session_table.h"
-#include "redlock/detail/option_name.h"
+#include "client/option_name.h"
 #include "util/text.h"
 
 namespace redlock::client {

@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "client/operations/session.h"
+#include "client/option_name.h"
 #include "protocol/stored_format.h"
-#include "redlock/detail/option_name.h"
 #include "util/text.h"
 
 namespace redlock::client {

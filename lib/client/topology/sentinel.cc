@@ -3,12 +3,12 @@
 
 #include <hiredis/hiredis.h>
 
+#include "client/option_name.h"
 #include "client/topology/replicated.h"
 #include "client/topology/sentinel_search.h"
 #include "core/safety/types.h"
 #include "protocol/errors.h"
 #include "protocol/sentinel_memory.h"
-#include "redlock/detail/option_name.h"
 
 namespace redlock::client {
 namespace {

@@ -11,7 +11,7 @@
 #include <cstring>
 #include <stdexcept>
 
-#include "redlock/detail/node_connection.h"
+#include "util/connect_failure.h"
 
 namespace redlock::platform::uv {
 

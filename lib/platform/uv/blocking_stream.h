@@ -29,9 +29,7 @@ class blocking_stream {
   // The peer's numeric IP address; empty if it has none.
   [[nodiscard]] std::string peer() const;
 
-  [[nodiscard]] detail::tls_dates dates() const {
-    return tls_ ? tls_->dates() : detail::tls_dates{};
-  }
+  [[nodiscard]] tls_dates dates() const { return tls_ ? tls_->dates() : tls_dates{}; }
 
  private:
   std::size_t connect_to_one_of(const std::vector<std::any>& all);

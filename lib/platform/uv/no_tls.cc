@@ -20,6 +20,6 @@ tls_session::~tls_session() = default;
 tls_session::handshake tls_session::shake_hands() noexcept { return handshake::failed; }
 std::ptrdiff_t tls_session::send(std::string_view) noexcept { return 0; }
 std::ptrdiff_t tls_session::receive(std::span<char>) noexcept { return 0; }
-detail::tls_dates tls_session::dates() const noexcept { return {}; }
+tls_dates tls_session::dates() const noexcept { return {}; }
 
 }  // namespace redlock::platform::uv

@@ -172,9 +172,9 @@ std::optional<std::chrono::sys_seconds> certificate_time(const ASN1_TIME* time) 
 }
 
 // Both arguments may be null.
-std::optional<detail::certificate_dates> first_to_expire(const X509* leaf,
-                                                         const STACK_OF(X509) * chain) noexcept {
-  std::optional<detail::certificate_dates> first;
+std::optional<certificate_dates> first_to_expire(const X509* leaf,
+                                                 const STACK_OF(X509) * chain) noexcept {
+  std::optional<certificate_dates> first;
   const auto consider = [&first](const X509* one) {
     const auto start = certificate_time(X509_get0_notBefore(one));
     const auto expiry = certificate_time(X509_get0_notAfter(one));
@@ -280,7 +280,7 @@ std::ptrdiff_t tls_session::receive(std::span<char> into) noexcept {
   return code == 1 ? static_cast<std::ptrdiff_t>(got) : outcome(code);
 }
 
-detail::tls_dates tls_session::dates() const noexcept {
+tls_dates tls_session::dates() const noexcept {
   SSL* const session = parts_->session.get();
   if (session == nullptr) return {};
   const process_gate gate(gate_section::tls_session);

@@ -12,9 +12,9 @@
 #include <string_view>
 #include <vector>
 
+#include "platform/certificate_dates.h"
 #include "platform/stream.h"
 #include "platform/uv/socket.h"
-#include "redlock/detail/certificate_dates.h"
 #include "redlock/options.h"
 
 struct ssl_ctx_st;
@@ -63,7 +63,7 @@ class tls_session {
   [[nodiscard]] std::ptrdiff_t send(std::string_view bytes) noexcept;
   [[nodiscard]] std::ptrdiff_t receive(std::span<char> into) noexcept;
 
-  [[nodiscard]] detail::tls_dates dates() const noexcept;
+  [[nodiscard]] tls_dates dates() const noexcept;
 
   // Why the last call failed.
   [[nodiscard]] const stream_error& error() const noexcept { return error_; }

@@ -19,7 +19,7 @@
 #include "platform/uv/input_file.h"
 #include "platform/uv/resolver.h"
 #include "platform/uv/system.h"
-#include "redlock/detail/key_text.h"
+#include "util/key_text.h"
 #include "util/text.h"
 #include "util/user_input.h"
 
@@ -37,7 +37,7 @@ int refuse_passphrase(char*, int, int, void*) noexcept { return -1; }
 tls_files::file read_pem(const std::string& role, const std::string& path,
                          std::string* file_fault = nullptr) {
   if (path.empty()) return {};
-  tls_files::file read{role + " " + detail::shown_path(path), {}};
+  tls_files::file read{role + " " + util::shown_path(path), {}};
   std::string raw;
   try {
     raw = read_input_file(path, file_extent::all);

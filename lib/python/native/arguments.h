@@ -7,8 +7,8 @@
 #include <algorithm>
 #include <cmath>
 
+#include "api/config/node_entries.h"
 #include "python/native/process.h"
-#include "redlock/detail/node_entries.h"
 #include "redlock/election.h"
 
 namespace redlock::python {

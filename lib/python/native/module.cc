@@ -8,11 +8,11 @@
 #include <array>
 #include <span>
 
+#include "client/option_name.h"
 #include "python/native/arguments.h"
 #include "python/native/exit.h"
 #include "python/native/idle.h"
 #include "python/native/scope.h"
-#include "redlock/detail/option_name.h"
 #include "redlock/version.h"
 
 namespace redlock::python {

@@ -1,4 +1,4 @@
-// Reads the command line.
+// Reads the command line, and chooses the subcommand.
 
 #ifndef REDLOCK_TOOLS_COMMAND_LINE_H
 #define REDLOCK_TOOLS_COMMAND_LINE_H
@@ -6,12 +6,13 @@
 #include <string>
 #include <vector>
 
-#include "arguments/request.h"
+#include "arguments/command.h"
 
 namespace redlock::tool {
 
 // `all` are the words after the program's name. Throws failed(exit_code::usage).
-[[nodiscard]] request parse_command_line(const std::vector<std::string>& all);
+[[nodiscard]] action parse_command_line(const std::vector<command>& commands,
+                                        const std::vector<std::string>& all);
 
 }  // namespace redlock::tool
 

@@ -4,8 +4,8 @@
 #define REDLOCK_TOOLS_COMMAND_OPTIONS_H
 
 #include <chrono>
+#include <cstdint>
 #include <string>
-#include <vector>
 
 #include "arguments/parser.h"
 #include "redlock/options.h"
@@ -26,22 +26,17 @@ void add_wait(subcommand& app, std::chrono::nanoseconds& to,
 void add_wait_for_quorum(subcommand& app, std::chrono::nanoseconds& to, const char* trap = "");
 void add_policy(subcommand& app, retry_policy& to);
 void add_label(subcommand& app, std::string& to);
+void add_json(subcommand& app, bool& to);
+// With --resource=NAME, a script can pass on a name that begins with a dash.
+void add_resources(subcommand& app,
+                   const char* about =
+                       "Alternative to RESOURCE for names that start with a dash: --resource=NAME");
 
-// The time-outs, the key prefix and the client's name. Sets the tool's default time-outs in `o`.
-void add_client_options(subcommand& app, options& o);
-void add_quorum(subcommand& app, options& o);
-
-// Whom to ask, and how to reach them.
-struct node_words {
-  std::vector<std::string> uris;
-  std::string password_file;
-  tls_options tls;
-  std::string sentinel_password_file;
-  tls_options sentinel_tls;
-};
-void add_node_options(subcommand& app, node_words& to);
-// Those for TLS and for Sentinels, under headings of their own.
-void add_tls_options(subcommand& app, node_words& to);
+enum class quorum_option : std::uint8_t { present, absent };
+// Whom to ask, and how to reach them, under headings of their own. Sets the tool's default timeouts
+// in `o`. The nodes themselves come from command_words::nodes().
+void add_connection_options(subcommand& app, options& o,
+                            quorum_option quorum = quorum_option::present);
 
 }  // namespace redlock::tool
 

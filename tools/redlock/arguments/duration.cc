@@ -10,6 +10,8 @@
 #include <stdexcept>
 #include <vector>
 
+#include "util/user_input.h"
+
 namespace redlock::tool {
 namespace {
 
@@ -79,10 +81,7 @@ std::string simplified(std::string_view text) {
       plain.replace(at, blank.size(), " ");
     }
   }
-  for (char& c : plain) {
-    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-  }
-  return plain;
+  return util::lower_case(plain);
 }
 
 void skip_spaces(std::string_view& rest) {

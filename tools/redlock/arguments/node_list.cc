@@ -8,9 +8,9 @@
 #include <cstdlib>
 #include <optional>
 
+#include "api/config/node_entries.h"
 #include "exit_code.h"
 #include "output/text.h"
-#include "redlock/detail/node_entries.h"
 #include "redlock/failure.h"
 
 namespace redlock::tool {

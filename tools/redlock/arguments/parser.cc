@@ -66,6 +66,12 @@ void subcommand::add_values(const std::string& name, const std::string& type, ta
   list(name + ' ' + type, about);
 }
 
+void subcommand::add_list(const std::string& name, const std::string& type,
+                          const std::string& about) {
+  add_values(
+      name, type, [&to = lists_[name]](const std::string& s) { to.push_back(s); }, about);
+}
+
 void subcommand::add_flag(const std::string& name, bool& to, const std::string& about) {
   app_.add_flag(name, to, about);
   list(name, about);
@@ -85,6 +91,10 @@ bool subcommand::is_chosen() const {
 }
 
 bool subcommand::has(const std::string& option) const { return app_.count(option) > 0; }
+
+std::vector<std::string> subcommand::values_of(const std::string& option) const {
+  return lists_.contains(option) ? lists_.at(option) : std::vector<std::string>();
+}
 
 std::vector<std::string> subcommand::remaining() const { return app_.remaining(); }
 

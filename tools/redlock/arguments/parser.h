@@ -6,6 +6,7 @@
 
 #include <deque>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <stdexcept>
@@ -42,6 +43,8 @@ class subcommand {
   // Adds an option that may be repeated, with one value each time.
   void add_values(const std::string& name, const std::string& type, take_value take,
                   const std::string& about);
+  // The same, but values_of() has the values.
+  void add_list(const std::string& name, const std::string& type, const std::string& about);
   void add_flag(const std::string& name, bool& to, const std::string& about);
   void add_flag_callback(const std::string& name, std::function<void()> set,
                          const std::string& about);
@@ -55,6 +58,8 @@ class subcommand {
   // These describe the parsed words.
   [[nodiscard]] bool is_chosen() const;
   [[nodiscard]] bool has(const std::string& option) const;
+  // It is empty unless add_list() has added the option.
+  [[nodiscard]] std::vector<std::string> values_of(const std::string& option) const;
   // The words that no option took, including unknown options.
   [[nodiscard]] std::vector<std::string> remaining() const;
 
@@ -65,6 +70,7 @@ class subcommand {
   std::string usage_;
   std::string heading_ = own_options;
   std::vector<help_entry> entries_;
+  std::map<std::string, std::vector<std::string>> lists_;
   std::string footer_;
 };
 

@@ -1,15 +1,14 @@
-// redlock acquire, redlock renew: a lease that is given away by its token as soon as it is there.
+// redlock acquire: takes a lock, and gives it away by its token.
 
-#include <algorithm>
-#include <chrono>
-#include <thread>
 #include <variant>
 
-#include "arguments/request.h"
-#include "commands/waiting.h"
-#include "diagnostics/vote_map.h"
+#include "arguments/command_options.h"
+#include "commands/commands.h"
 #include "exit_code.h"
+#include "locking/give_away.h"
+#include "locking/waiting.h"
 #include "output/error_text.h"
+#include "output/node_warnings.h"
 #include "output/streams.h"
 #include "output/token_text.h"
 #include "process/signals.h"
@@ -18,32 +17,40 @@
 namespace redlock::tool {
 namespace {
 
-// Enough to connect over TLS to a node 300 ms away, and to write the key.
-constexpr clock::duration fill_up_max = std::chrono::milliseconds{1500};
-constexpr clock::duration fill_up_min = std::chrono::milliseconds{50};
+struct acquire_request {
+  options nodes;
+  lock_options lock{.renewal = renewal::manual()};
+  std::chrono::nanoseconds wait_for_quorum{0};
+  std::string label;  // lock_options::label
+  std::string resource;
+  bool json = false;
+};
 
-// Gives the nodes that are up or on their way, but were not among the quorum, a moment to get the
-// key too: once detached, the lease fills nobody up any more.
-void fill_up(const lock_manager& locks, lease& held, const options& o) {
-  const auto start = clock::now();
-  const auto limit =
-      std::min(std::clamp(held.remaining() / 6, fill_up_min, fill_up_max), 2 * o.node_timeout);
-  for (; clock::now() - start < limit; std::this_thread::sleep_for(std::chrono::milliseconds{1})) {
-    if (held.nodes_held() >= votes_within_reach(o, locks.nodes())) break;
-  }
-  // The script counts on the whole TTL. If this fails, the lease keeps the validity that it has.
-  if (clock::now() - start > 2 * fill_up_min) static_cast<void>(held.renew());
+void add_flags(subcommand& app, acquire_request& r) {
+  add_connection_options(app, r.nodes);
+  add_json(app, r.json);
+  app.footer(
+      "The lock expires after its TTL unless you extend it with 'redlock renew'.\n"
+      "Exit status: 0 acquired; 64 usage; 69 no quorum replied in time; 75 lock held by "
+      "another client; 78 misconfigured nodes; 128+n interrupted by signal n.");
+  add_ttl(app, r.lock.ttl);
+  add_max_ttl(app, r.nodes);
+  add_guards(app, r.nodes);
+  add_wait(app, r.lock.wait);
+  add_wait_for_quorum(app, r.wait_for_quorum);
+  add_policy(app, r.lock.policy);
+  add_label(app, r.label);
+  app.add_flag("--fence", r.lock.fenced, "Get a fencing token; scripts read it with --json");
+  add_resources(app);
 }
 
-int give_away(lease held, std::string_view resource) {
-  const auto token = held.detach();
-  if (!token) throw failed_on(resource, token.error());
-  return exit_code::ok;
+void complete(const command_words& words, acquire_request& r) {
+  r.resource = words.resource();
+  r.nodes.nodes = words.nodes();
+  r.nodes.on_event = node_warning_printer();
 }
 
-}  // namespace
-
-int acquire(const acquire_request& r) {
+int run(const acquire_request& r) {
   signal_queue signals;  // before the library starts its threads
   lock_manager locks(telling_of_trouble(r.nodes));
   const auto acquire = [&](lock_options o) {
@@ -65,20 +72,18 @@ int acquire(const acquire_request& r) {
     if (const auto signal = signals.next_terminating()) return exit_code_of_signal(*signal);
   }
   // Printed before it is given away: a token that nobody could read is released.
-  print(r.json ? as_json(*granted) : std::string(granted->token()) + "\n");
+  print(r.json ? token_json(*granted) : std::string(granted->token()) + "\n");
   if (r.lock.fenced && !r.json) warn("fence " + std::to_string(granted->fence()));
-  return give_away(std::move(*granted), r.resource);
+  give_away(std::move(*granted), r.resource);
+  return exit_code::ok;
 }
 
-int renew(const renew_request& r) {
-  lock_manager locks(r.nodes);
-  auto adopted = locks.adopt(r.resource, r.token, r.lock);
-  if (!adopted) throw failed_on(r.resource, adopted.error());
-  fill_up(locks, *adopted, r.nodes);
-  const std::string text = r.json ? as_json(*adopted) : std::string();
-  const int code = give_away(std::move(*adopted), r.resource);  // even if the output is lost
-  print(text);
-  return code;
+}  // namespace
+
+command acquire_command() {
+  return make_command<acquire_request>(
+      {"acquire", "[OPTIONS] RESOURCE", "Take a lock and print its token, for scripts"}, add_flags,
+      complete, run);
 }
 
 }  // namespace redlock::tool

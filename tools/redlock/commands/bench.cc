@@ -15,11 +15,12 @@
 #include <set>
 #include <string_view>
 
-#include "arguments/request.h"
+#include "arguments/command_options.h"
+#include "commands/commands.h"
 #include "diagnostics/client_view.h"
 #include "exit_code.h"
 #include "output/error_text.h"
-#include "output/json.h"
+#include "output/json_line.h"
 #include "output/streams.h"
 #include "output/table.h"
 #include "output/text.h"
@@ -28,6 +29,62 @@
 
 namespace redlock::tool {
 namespace {
+
+struct bench_request {
+  options nodes;
+  std::chrono::nanoseconds span = std::chrono::seconds{2};
+  unsigned at_once = 64;
+  std::set<std::size_t> sizes;  // the numbers of nodes to measure; empty: all
+  std::string plot;             // a file; empty: none
+  bool json = false;
+};
+
+constexpr const char* sizes_form = "write one word with commas, as in --sizes 3,5,7";
+
+std::set<std::size_t> parse_sizes(const std::string& list) {
+  std::set<std::size_t> sizes;
+  for (std::size_t from = 0; from <= list.size();) {
+    const std::size_t to = std::min(list.find(',', from), list.size());
+    std::string one = list.substr(from, to - from);
+    one.erase(0, one.find_first_not_of(" \t"));
+    one.erase(one.find_last_not_of(" \t") + 1);
+    try {
+      sizes.insert(parse_number(one, nodes_max));
+    } catch (const std::invalid_argument& why) {
+      throw std::invalid_argument(fmt::format("{}: {}", why.what(), sizes_form));
+    }
+    from = to + 1;
+  }
+  return sizes;
+}
+
+void add_flags(subcommand& app, bench_request& r) {
+  // It measures every number of nodes, each with its majority.
+  add_connection_options(app, r.nodes, quorum_option::absent);
+  add_json(app, r.json);
+  app.footer(
+      "Acquires and releases scratch locks on one node, then two, and so on up to all.\n"
+      "Exit status: 0 success; 64 usage; 69 no quorum replied in time; 78 misconfigured nodes.");
+  add_guards(app, r.nodes);
+  app.add_values(
+      "--sizes", "LIST", [&r](const std::string& s) { r.sizes.merge(parse_sizes(s)); },
+      "Measure only these numbers of nodes, separated by commas, such as 3,5,7; repeatable");
+  add_duration(app, "--for", r.span, "Length of each measurement");
+  app.add_value(
+      "--at-once", "N", [&r](const std::string& s) { r.at_once = parse_number(s, 10'000); },
+      fmt::format("Concurrent locks in the throughput test (default {})", r.at_once));
+  app.add_value(
+      "--plot", "FILE.svg", [&r](const std::string& s) { r.plot = s; },
+      "Also plot the results (needs gnuplot)");
+}
+
+void complete(const command_words& words, bench_request& r) {
+  if (!r.sizes.empty() && words.has_more_bare_than(0)) {
+    throw parse_error(fmt::format("--sizes: {}", sizes_form));
+  }
+  words.expect_no_operands();
+  r.nodes.nodes = words.nodes();
+}
 
 using std::chrono::nanoseconds;
 using std::chrono::steady_clock;
@@ -236,9 +293,7 @@ std::vector<options> lists_to_measure(const options& o, const std::set<std::size
   return chosen;
 }
 
-}  // namespace
-
-int bench(const bench_request& r) {
+int run(const bench_request& r) {
   if (!r.plot.empty() && !find_program("gnuplot")) {
     throw failed(exit_code::not_found, "--plot needs gnuplot, which is not there");
   }
@@ -256,6 +311,13 @@ int bench(const bench_request& r) {
   print(r.json ? as_json(all) : as_table(all));
   if (!r.plot.empty()) draw(all, r.plot);
   return exit_code::ok;
+}
+
+}  // namespace
+
+command bench_command() {
+  return make_command<bench_request>({"bench", "[OPTIONS]", "Measure lock latency and throughput"},
+                                     add_flags, complete, run);
 }
 
 }  // namespace redlock::tool

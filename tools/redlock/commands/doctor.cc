@@ -9,7 +9,9 @@
 #include <future>
 #include <iterator>
 
-#include "arguments/request.h"
+#include "arguments/command_options.h"
+#include "arguments/node_list.h"
+#include "commands/commands.h"
 #include "diagnostics/deployment_diagnosis.h"
 #include "diagnostics/diagnosis.h"
 #include "diagnostics/headroom.h"
@@ -27,6 +29,35 @@
 
 namespace redlock::tool {
 namespace {
+
+struct doctor_request {
+  options nodes;
+  std::vector<endpoint> change_to;  // empty: diagnose the nodes
+  bool rewrite_sentinel_files = false;
+  bool json = false;
+};
+
+void add_flags(subcommand& app, doctor_request& r) {
+  add_connection_options(app, r.nodes);
+  add_json(app, r.json);
+  app.footer("Exit status: 0 no unsafe findings; 1 unsafe findings; 64 usage.");
+  app.add_list("--change-to", "LIST",
+               "Only check that it is safe to roll out this node list; repeatable, like --node");
+  app.add_flag("--rewrite-sentinel-files", r.rewrite_sentinel_files,
+               "Check that each Sentinel can save its configuration file; the rewrite discards "
+               "edits that it has not loaded, and can change the file's mode");
+  add_guards(app, r.nodes);
+  add_max_ttl(app, r.nodes);
+}
+
+void complete(const command_words& words, doctor_request& r) {
+  words.expect_no_operands();
+  r.change_to = nodes_in("--change-to", words.values_of("--change-to"));
+  if (r.rewrite_sentinel_files && words.has("--change-to")) {
+    throw parse_error("--change-to excludes --rewrite-sentinel-files");
+  }
+  r.nodes.nodes = words.nodes();
+}
 
 struct examination {
   std::vector<finding> findings;
@@ -156,14 +187,20 @@ examination examine_change(const doctor_request& r) {
   return {std::move(found), names.notes + remark};
 }
 
-}  // namespace
-
-int doctor(const doctor_request& r) {
+int run(const doctor_request& r) {
   auto [all, remark] = r.change_to.empty() ? examine_nodes(r) : examine_change(r);
   add_guards_that_are_off(all, r.nodes);
   const bool colours = ::isatty(STDOUT_FILENO) != 0 && std::getenv("NO_COLOR") == nullptr;
   print(r.json ? findings_json(all) : findings_text(all, remark, colours));
   return has_unsafe(all) ? exit_code::unsafe : exit_code::ok;
+}
+
+}  // namespace
+
+command doctor_command() {
+  return make_command<doctor_request>(
+      {"doctor", "[OPTIONS]", "Check the nodes for unsafe settings and suggest fixes"}, add_flags,
+      complete, run);
 }
 
 }  // namespace redlock::tool

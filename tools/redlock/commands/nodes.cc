@@ -10,13 +10,16 @@
 #include <utility>
 #include <vector>
 
-#include "arguments/request.h"
+#include "api/messages/remedies.h"
+#include "arguments/command_options.h"
+#include "commands/commands.h"
 #include "diagnostics/change_report.h"
 #include "diagnostics/client_view.h"
 #include "diagnostics/each_node.h"
+#include "diagnostics/probe.h"
 #include "diagnostics/running_clients.h"
 #include "exit_code.h"
-#include "output/json.h"
+#include "output/json_line.h"
 #include "output/status_text.h"
 #include "output/streams.h"
 #include "output/table.h"
@@ -25,6 +28,54 @@
 
 namespace redlock::tool {
 namespace {
+
+struct nodes_request {
+  enum class voters : std::uint8_t { unspecified, quorum, all };
+  options nodes;
+  voters required = voters::unspecified;
+  std::chrono::nanoseconds wait{0};
+  bool after_restart = false;
+  bool prometheus = false;
+  bool json = false;
+
+  [[nodiscard]] bool is_gate() const { return required != voters::unspecified || wait.count() > 0; }
+};
+
+void add_flags(subcommand& app, nodes_request& r) {
+  add_connection_options(app, r.nodes);
+  add_json(app, r.json);
+  app.footer("Exit status: 0 enough nodes vote; 64 usage; 69 too few nodes vote.");
+  app.add_value(
+      "--require", "all|quorum",
+      [&r](const std::string& s) {
+        if (s != "all" && s != "quorum")
+          throw std::invalid_argument(fmt::format("'{}' is not all or quorum", s));
+        r.required = s == "all" ? nodes_request::voters::all : nodes_request::voters::quorum;
+      },
+      "Exit with 0 only if all nodes, or a quorum, would vote for a new client; this takes "
+      "locks, so it needs the clients' user");
+  add_wait(app, r.wait, "Time to wait for enough nodes to vote");
+  app.add_flag("--after-restart", r.after_restart,
+               "Also wait until all nodes vote for running clients, which can take a whole "
+               "guard; use this between two restarts");
+  app.add_flag("--prometheus", r.prometheus,
+               "Print metrics for node_exporter's textfile collector, and exit with 0 even in an "
+               "outage; this takes locks, so it needs the clients' user");
+  add_max_ttl(app, r.nodes);
+  add_guards(app, r.nodes);
+}
+
+void complete(const command_words& words, nodes_request& r) {
+  words.expect_no_operands();
+  if (r.prometheus && (r.json || r.is_gate() || r.after_restart)) {
+    throw parse_error(
+        "--prometheus cannot be combined with --json, --require, --wait or --after-restart");
+  }
+  if (r.after_restart && (r.required != nodes_request::voters::all || r.wait.count() == 0)) {
+    throw parse_error("--after-restart needs --require all and --wait");
+  }
+  r.nodes.nodes = words.nodes();
+}
 
 constexpr std::chrono::nanoseconds look_every = std::chrono::milliseconds{500};
 
@@ -172,14 +223,12 @@ std::string as_json(const node_look& seen) {
   return as_line(out);
 }
 
-}  // namespace
-
-int nodes(const nodes_request& r) {
+int run(const nodes_request& r) {
+  if (r.prometheus) return probe(r.nodes);
   const bool needs_all = r.required == nodes_request::voters::all;
-  const bool is_gate = r.required != nodes_request::voters::unspecified || r.wait.count() > 0;
   const std::size_t count = node_count(r.nodes);
   const std::size_t needed = needs_all ? count : quorum_of(r.nodes);
-  const node_look seen = is_gate ? await_voters(r, needed) : look_once(r.nodes);
+  const node_look seen = r.is_gate() ? await_voters(r, needed) : look_once(r.nodes);
   print(r.json ? as_json(seen) : as_table(seen, r.nodes));
   const std::size_t able = voters(seen.nodes);
   for (const std::string& warning : seen.change.warnings) warn(warning);
@@ -197,7 +246,7 @@ int nodes(const nodes_request& r) {
   }
   if (able >= needed) return exit_code::ok;
   const auto is_denied = [](const node_status& n) { return n.state == node_state::denied; };
-  if (is_gate && std::ranges::all_of(seen.nodes, is_denied)) {
+  if (r.is_gate() && std::ranges::all_of(seen.nodes, is_denied)) {
     warn(
         "this check takes locks, so it needs the clients' user; `redlock doctor` names what a "
         "user lacks");
@@ -207,6 +256,13 @@ int nodes(const nodes_request& r) {
                      seen.map.lanes.size() > 1 ? " in the worst lane" : ""));
   }
   return exit_code::unavailable;
+}
+
+}  // namespace
+
+command nodes_command() {
+  return make_command<nodes_request>({"nodes", "[OPTIONS]", "Show the state of each node"},
+                                     add_flags, complete, run);
 }
 
 }  // namespace redlock::tool

@@ -7,9 +7,11 @@
 #include <array>
 #include <set>
 #include <string>
+#include <tuple>
 #include <utility>
 
-#include "arguments/request.h"
+#include "arguments/command_options.h"
+#include "commands/commands.h"
 #include "exit_code.h"
 #include "output/error_text.h"
 #include "output/streams.h"
@@ -18,6 +20,36 @@
 
 namespace redlock::tool {
 namespace {
+
+struct release_request {
+  options nodes;
+  std::string resource;
+  std::string token;
+  bool force = false;  // without a token: whatever lock keys there are
+  bool yes = false;
+};
+
+void add_flags(subcommand& app, release_request& r) {
+  add_connection_options(app, r.nodes);
+  app.footer(
+      "Exit status: 0 released; 1 prompt declined; 64 usage; 69 release not confirmed; "
+      "74 lock already lost.");
+  app.add_flag("--force", r.force,
+               "Delete the lock without its token, after a prompt; a live holder works on until "
+               "its next renewal, so stop it first");
+  app.add_flag("--yes", r.yes, "Skip the prompt of --force");
+  add_resources(app);
+}
+
+void complete(const command_words& words, release_request& r) {
+  if (r.yes && !r.force) throw parse_error("--yes is for --force");
+  if (r.force) {
+    r.resource = words.resource();
+  } else {
+    std::tie(r.resource, r.token) = words.resource_and_token();
+  }
+  r.nodes.nodes = words.nodes();
+}
 
 lock_status look(lock_manager& locks, const std::string& resource) {
   auto seen = locks.inspect(resource);
@@ -120,14 +152,21 @@ int force(const release_request& r) {
   return all_gone ? exit_code::ok : exit_code::unavailable;
 }
 
-}  // namespace
-
-int release(const release_request& r) {
+int run(const release_request& r) {
   if (r.force) return force(r);
   lock_manager locks(r.nodes);
   const auto released = locks.release(r.resource, r.token);
   if (!released) throw failed_on(r.resource, released.error());
   return exit_code::ok;
+}
+
+}  // namespace
+
+command release_command() {
+  return make_command<release_request>(
+      {"release", "[OPTIONS] RESOURCE TOKEN | --force [--yes] RESOURCE",
+       "Release a lock, given its token"},
+      add_flags, complete, run);
 }
 
 }  // namespace redlock::tool

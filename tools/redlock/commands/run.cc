@@ -5,6 +5,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <array>
 #include <chrono>
 #include <csignal>
 #include <optional>
@@ -12,11 +13,14 @@
 #include <utility>
 #include <variant>
 
+#include "arguments/command_options.h"
 #include "arguments/duration.h"
-#include "arguments/request.h"
-#include "commands/once_per.h"
-#include "commands/waiting.h"
+#include "commands/commands.h"
 #include "exit_code.h"
+#include "locking/once_per.h"
+#include "locking/run_times.h"
+#include "locking/waiting.h"
+#include "output/node_warnings.h"
 #include "output/streams.h"
 #include "output/text.h"
 #include "process/ancestor_locks.h"
@@ -26,9 +30,185 @@
 #include "process/supervisor.h"
 #include "process/watched_job.h"
 #include "redlock/lock_manager.h"
+#include "util/text.h"
 
 namespace redlock::tool {
 namespace {
+
+struct run_request {
+  options nodes;  // and what else holds for all locks
+  lock_options lock;
+  given_times given;
+  std::chrono::nanoseconds wait_for_quorum{0};
+  std::chrono::nanoseconds kill_after = std::chrono::seconds{5};
+  std::chrono::nanoseconds hold_at_least{0};  // from the grant, also when CMD has ended
+  std::chrono::nanoseconds once_per{0};       // from the grant to the keys' expiry; 0: off
+  std::chrono::nanoseconds max_hold{0};       // from the grant to SIGTERM; 0: no limit
+  std::string owner;                          // lock_options::owner
+  std::string label;                          // lock_options::label
+  bool shared = false;                        // with others that ask for it so; of one resource
+  std::vector<std::string> resources;         // all are locked, or none
+  std::vector<std::string> command;
+  bool signal_command_only = false;
+  child_policy children = child_policy::wait_after_success;
+  bool quiet = false;  // about warnings, and a lock that another client holds
+  int conflict_exit_code = exit_code::not_acquired;
+};
+
+int parse_exit_code(const std::string& s) {
+  if (const auto code = util::number_in<unsigned char>(s)) return *code;
+  throw std::invalid_argument(fmt::format("'{}' is not a number from 0 to 255", s));
+}
+
+// Says what `run` has in place of this option of flock(1). It is empty for any other word.
+std::string flock_hint(const std::string& option) {
+  constexpr auto known = std::to_array<std::pair<std::string_view, std::string_view>>({
+      {"-n --nb --nonblock --nonblocking", "leave it out, since run waits only with --wait"},
+      {"-w --timeout", "use --wait, with a unit, as in --wait 10s"},
+      {"-s", "use --shared, and --wait if it should wait"},
+      {"-x -e --exclusive", "leave it out, since a lock is exclusive without --shared"},
+      {"-c --command", "use -- sh -c 'COMMAND'"},
+      {"-u --unlock", "use 'redlock acquire' and 'redlock release'"},
+      {"-o --close", "use --no-wait-for-children"},
+      {"-F --no-fork", "leave it out, since redlock must stay to renew the lock"},
+      {"--verbose", "leave it out, since run reports why it has no lock unless it has --quiet"},
+  });
+  for (const auto& [names, ours] : known) {
+    if (fmt::format(" {} ", names).contains(' ' + option + ' ')) {
+      return fmt::format(", which is flock's: {}", ours);
+    }
+  }
+  return {};
+}
+
+std::string needs_one_resource(std::string_view option, const run_request& r) {
+  return fmt::format("{} is for one RESOURCE, but {} were given", option, r.resources.size());
+}
+
+// Why --once-per cannot be used with the rest of `r`; empty if it can.
+std::string once_per_conflict(const run_request& r) {
+  if (r.once_per > std::chrono::days{365}) {
+    return fmt::format("--once-per must be at most 365 days, but is {}", to_text(r.once_per));
+  }
+  if (r.resources.size() > 1) return needs_one_resource("--once-per", r);
+  if (r.shared) return "--once-per excludes --shared";
+  if (r.lock.permits != 0) return "--once-per excludes --permits";
+  if (!r.owner.empty()) return "--once-per excludes --owner";
+  if (r.hold_at_least.count() != 0) return "--once-per excludes --hold-at-least";
+  if (r.lock.wait.count() != 0) {
+    return "--once-per excludes --wait, since each waiting host would repeat the job: use "
+           "--wait-for-quorum to wait out guards and outages";
+  }
+  if (r.wait_for_quorum >= r.once_per) {
+    return fmt::format(
+        "--wait-for-quorum must be shorter than --once-per ({}), or a waiting host can repeat the "
+        "job, but is {}",
+        to_text(r.once_per),
+        r.wait_for_quorum == wait_forever ? "forever" : to_text(r.wait_for_quorum));
+  }
+  return {};
+}
+
+void add_flags(subcommand& app, run_request& r) {
+  add_connection_options(app, r.nodes);
+  app.footer(
+      "Exit status: CMD's (128+n for signal n); 64 usage; 69 no quorum replied in time;\n"
+      "74 lock lost or --max-hold reached; 75 lock held by another client;\n"
+      "78 misconfigured nodes; 126 CMD not executable; 127 CMD not found.");
+  app.add_value(
+      "--ttl", "DURATION", [&r](const std::string& s) { r.given.ttl = parse_duration(s); },
+      "Expiry of the lock unless renewed (default 30s, or less under --max-ttl, ttl_limit or "
+      "--once-per)");
+  add_max_ttl(app, r.nodes);
+  add_guards(app, r.nodes);
+  add_wait(app, r.lock.wait, "Time to wait for the lock",
+           "hosts that start the same job then all run it, in turn");
+  add_wait_for_quorum(app, r.wait_for_quorum, "it must be shorter than --once-per");
+  add_policy(app, r.lock.policy);
+  add_label(app, r.label);
+  app.add_value(
+      "--stop-margin", "DURATION",
+      [&r](const std::string& s) { r.given.stop_margin = parse_duration(s); },
+      "Send SIGTERM this long before an unrenewed lease expires; SIGKILL comes by the expiry "
+      "(default: a fifth of the TTL)");
+  app.add_flag("--fence", r.lock.fenced,
+               "Pass a fencing token to CMD in REDLOCK_FENCE; it protects only storage that "
+               "rejects lower ones");
+  app.add_flag("--shared", r.shared,
+               "Take a shared (read) lock; its fencing token may be outdated");
+  app.add_value(
+      "--permits", "N",
+      [&r](const std::string& s) { r.lock.permits = parse_number(s, permits_max); },
+      "Take one permit of a semaphore with N permits; clients with another N are refused");
+  app.add_value(
+      "--owner", "NAME", [&r](const std::string& s) { r.owner = s; },
+      "Take a re-entrant lock, shared by all clients with this owner name, on any host; make it "
+      "unique to one job. A reused name can give an outdated fencing token, so with --fence use "
+      "no owner, or a new name for each outermost run, retries included");
+  add_duration(
+      app, "--hold-at-least", r.hold_at_least,
+      "Hold the lock this long even if CMD exits sooner; redlock keeps running for that time");
+  add_duration(app, "--once-per", r.once_per,
+               "Keep other runs out this long from the start, even if CMD fails, but exit when "
+               "CMD does; keep it well below the schedule's interval");
+  add_duration(app, "--kill-after", r.kill_after,
+               "Grace period between SIGTERM and SIGKILL, cut short if the lease expires");
+  add_duration(app, "--max-hold", r.max_hold,
+               "Terminate the job once it has held the lock this long; 0 means no limit");
+  app.add_value(
+      "-E,--conflict-exit-code", "N",
+      [&r](const std::string& s) { r.conflict_exit_code = parse_exit_code(s); },
+      "Exit with N instead of 75 if another client holds the lock");
+  app.add_flag("-q,--quiet", r.quiet,
+               "Print nothing if another client holds the lock, and no warnings, not even of "
+               "unsafe nodes, unless the lock's keys were lost");
+  app.add_flag("--signal-command-only", r.signal_command_only,
+               "Forward signals to CMD alone, not to its process group");
+  app.add_flag_callback(
+      "--no-wait-for-children", [&r] { r.children = child_policy::leave; },
+      "Release the lock when CMD exits, and let its background processes, such as an agent, run "
+      "on without it");
+  app.add_flag_callback(
+      "--wait-for-children", [&r] { r.children = child_policy::wait_always; },
+      "Wait for CMD's background processes in silence, and also if CMD fails; by default, a "
+      "failure ends them");
+  add_resources(app,
+                "Lock this resource too; repeatable. Write a name that starts with a dash as "
+                "--resource=NAME");
+}
+
+void complete(const command_words& words, run_request& r) {
+  // With any number of bare names, a CMD that has a "--" of its own would run in part.
+  if (words.has_more_bare_than(words.has_mark() || !words.has("--resource") ? 1 : 0)) {
+    throw parse_error(
+        "put -- before the command, right after one RESOURCE, as in 'redlock run NAME -- CMD "
+        "ARGS'; name further locks with --resource, as in 'redlock run NAME --resource OTHER -- "
+        "CMD ARGS'");
+  }
+  r.resources = words.before_mark(flock_hint);
+  if (r.resources.empty()) throw parse_error("RESOURCE is missing");
+  if (words.behind_mark().empty()) throw parse_error("CMD is missing");
+  const bool has_permits = r.lock.permits != 0;
+  if (r.resources.size() > 1) {
+    if (r.shared) throw parse_error(needs_one_resource("--shared", r));
+    if (has_permits) throw parse_error(needs_one_resource("--permits", r));
+  }
+  if (r.shared && has_permits) throw parse_error("--shared excludes --permits");
+  if (r.max_hold.count() != 0 && r.hold_at_least > r.max_hold) {
+    throw parse_error(fmt::format("--hold-at-least must be at most --max-hold ({}), but is {}",
+                                  to_text(r.max_hold), to_text(r.hold_at_least)));
+  }
+  if (words.has("--wait-for-children") && words.has("--no-wait-for-children")) {
+    throw parse_error("--wait-for-children excludes --no-wait-for-children");
+  }
+  if (r.once_per.count() != 0) {
+    if (const std::string why = once_per_conflict(r); !why.empty()) throw parse_error(why);
+  }
+  r.command = words.behind_mark();
+  r.nodes.nodes = words.nodes();
+  choose_times(r.lock, r.given, r.nodes, r.once_per);
+  if (!r.quiet) r.nodes.on_event = node_warning_printer();
+}
 
 constexpr clock::duration longest_max_hold = std::chrono::days{365};  // the library's limit
 
@@ -153,8 +333,6 @@ int run_under(lock_manager& locks, lease& l, watched_job& work, const run_reques
   return release_at(l, keys_until, r) && !is_overdue ? status : exit_code::lost;
 }
 
-}  // namespace
-
 int run(const run_request& r) {
   program what = prepare(r.command);      // a command that cannot run needs no lock
   what.remove_variable("REDLOCK_FENCE");  // of a run around this one, for another resource
@@ -207,6 +385,14 @@ int run(const run_request& r) {
   const descriptor shown =
       show_to_descendants(r.resources, holder_in(granted->token()), r.lock.permits);
   return run_under(locks, *granted, work, r, signals);
+}
+
+}  // namespace
+
+command run_command() {
+  return make_command<run_request>({"run", "[OPTIONS] RESOURCE -- CMD [ARGS...]",
+                                    "Run a command while holding one or more locks"},
+                                   add_flags, complete, run);
 }
 
 }  // namespace redlock::tool

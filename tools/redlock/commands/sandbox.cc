@@ -12,8 +12,10 @@
 #include <string>
 #include <string_view>
 
+#include "arguments/command_options.h"
+#include "arguments/duration.h"
 #include "arguments/node_list.h"
-#include "arguments/request.h"
+#include "commands/commands.h"
 #include "exit_code.h"
 #include "faults/fault_service.h"
 #include "output/streams.h"
@@ -26,9 +28,73 @@
 #include "sandbox/deployments.h"
 #include "sandbox/scratch_directory.h"
 #include "sandbox/server_set.h"
+#include "sandbox/standalone_masters.h"
 
 namespace redlock::tool {
 namespace {
+
+struct sandbox_request {
+  redlock::topology topology = redlock::topology::standalone;
+  unsigned nodes = 0;                // masters: standalone ones, Sentinel groups or shards
+  std::vector<std::string> command;  // empty: a shell
+  standalone_options standalone;
+};
+
+unsigned sandbox_masters(topology of) {
+  if (of == topology::standalone) return 5;
+  return of == topology::cluster ? 3 : 1;
+}
+
+std::chrono::nanoseconds parse_ttl_limit(const std::string& s) {
+  const std::chrono::nanoseconds limit = parse_duration(s);
+  if (limit < std::chrono::seconds{10} || limit > std::chrono::seconds{60}) {
+    throw std::invalid_argument(fmt::format("'{}' is not from 10s to 60s", s));
+  }
+  return limit;
+}
+
+void add_flags(subcommand& app, sandbox_request& r) {
+  app.footer(
+      "Starts a shell if CMD is omitted.\n"
+      "Exit status: CMD's (128+n for signal n); 64 usage; 69 no server could be started;\n"
+      "126 CMD not executable; 127 CMD not found.");
+  app.add_value(
+      "-n,--nodes", "N", [&r](const std::string& s) { r.nodes = parse_number(s, nodes_max); },
+      fmt::format("Number of masters (default {}), Sentinel groups ({}) or shards ({})",
+                  sandbox_masters(topology::standalone), sandbox_masters(topology::sentinel),
+                  sandbox_masters(topology::cluster)));
+  app.add_flag_callback(
+      "--sentinel", [&r] { r.topology = topology::sentinel; },
+      "Give each master a replica, and monitor them with three Sentinels");
+  app.add_flag_callback(
+      "--cluster", [&r] { r.topology = topology::cluster; },
+      "Start a Redis Cluster with a replica in each shard");
+  app.add_flag("--guarded", r.standalone.is_guarded,
+               "Keep nothing on disk, as in production, so that a master has no vote for 68 s "
+               "after each start; CMD starts after the first such guard");
+  app.add_value(
+      "--ttl-limit", "DURATION",
+      [&r](const std::string& s) { r.standalone.ttl_limit = parse_ttl_limit(s); },
+      "Put this ttl_limit into the URIs; 10s shortens each guard to 13 s");
+}
+
+void complete(const command_words& words, sandbox_request& r) {
+  if (!words.has_mark() && words.has_more_bare_than(0)) {
+    throw parse_error("put -- before the command");
+  }
+  if (!words.before_mark().empty()) throw parse_error("only -- and CMD may follow");
+  r.command = words.behind_mark();
+  if (words.has_mark() && r.command.empty()) throw parse_error("CMD is missing");
+  if (words.has("--sentinel") && words.has("--cluster")) {
+    throw parse_error("--sentinel excludes --cluster");
+  }
+  if (r.topology != topology::standalone && (words.has("--guarded") || words.has("--ttl-limit"))) {
+    throw parse_error(
+        "--guarded and --ttl-limit are for standalone masters; --sentinel and --cluster guard "
+        "theirs already");
+  }
+  if (r.nodes == 0) r.nodes = sandbox_masters(r.topology);
+}
 
 constexpr auto kill_after = std::chrono::seconds{5};
 
@@ -80,9 +146,7 @@ void put_own_directory_first() {
   if (::setenv("PATH", all.c_str(), 1) != 0) throw system_failure("setenv");
 }
 
-}  // namespace
-
-int sandbox(const sandbox_request& r) {
+int run(const sandbox_request& r) {
   put_own_directory_first();
   program command = prepare_command(r);
   const std::string server_program = find_server_program();
@@ -114,6 +178,14 @@ int sandbox(const sandbox_request& r) {
   signals.on_child([&] { faults ? faults->notice_ends() : servers.notice_ends(); });
   supervisor s(group, signals, {.signals_end_it = true});
   return s.wait();
+}
+
+}  // namespace
+
+command sandbox_command() {
+  return make_command<sandbox_request>(
+      {"sandbox", "[OPTIONS] [-- CMD [ARGS...]]", "Run a command with throw-away masters"},
+      add_flags, complete, run);
 }
 
 }  // namespace redlock::tool

@@ -3,7 +3,8 @@
 #include <utility>
 #include <vector>
 
-#include "arguments/request.h"
+#include "arguments/command_options.h"
+#include "commands/commands.h"
 #include "diagnostics/client_view.h"
 #include "exit_code.h"
 #include "output/error_text.h"
@@ -13,6 +14,26 @@
 
 namespace redlock::tool {
 namespace {
+
+struct status_request {
+  options nodes;
+  std::vector<std::string> resources;
+  bool json = false;
+};
+
+void add_flags(subcommand& app, status_request& r) {
+  add_connection_options(app, r.nodes);
+  add_json(app, r.json);
+  app.footer("Exit status: 0 every RESOURCE is held; 1 some are not; 64 usage; 69 unknown.");
+  add_max_ttl(app, r.nodes);
+  add_resources(app);
+}
+
+void complete(const command_words& words, status_request& r) {
+  r.resources = words.operands();
+  if (r.resources.empty()) throw parse_error("RESOURCE is missing");
+  r.nodes.nodes = words.nodes();
+}
 
 int exit_code_for(const std::vector<resource_status>& all) {
   int code = exit_code::ok;
@@ -25,9 +46,7 @@ int exit_code_for(const std::vector<resource_status>& all) {
   return code;
 }
 
-}  // namespace
-
-int status(const status_request& r) {
+int run(const status_request& r) {
   const std::unique_ptr<lock_manager> locks = start_reader(r.nodes);
   std::vector<resource_status> all;
   for (const auto& resource : r.resources) {
@@ -37,6 +56,14 @@ int status(const status_request& r) {
   }
   print(r.json ? as_json(all) : as_table(all, votes_of(*locks)));
   return exit_code_for(all);
+}
+
+}  // namespace
+
+command status_command() {
+  return make_command<status_request>(
+      {"status", "[OPTIONS] RESOURCE...", "Show who holds a lock, and who waits"}, add_flags,
+      complete, run);
 }
 
 }  // namespace redlock::tool

@@ -11,7 +11,8 @@
 #include <functional>
 #include <future>
 
-#include "arguments/request.h"
+#include "arguments/command_options.h"
+#include "commands/commands.h"
 #include "exit_code.h"
 #include "output/lock_table.h"
 #include "output/streams.h"
@@ -20,6 +21,29 @@
 
 namespace redlock::tool {
 namespace {
+
+struct top_request {
+  options nodes;
+  std::string pattern;
+  std::chrono::nanoseconds every = std::chrono::seconds{2};
+  unsigned times = 0;  // 0: without end
+};
+
+void add_flags(subcommand& app, top_request& r) {
+  add_connection_options(app, r.nodes);
+  app.footer(
+      "PATTERN is a Redis glob, such as 'nightly/*'. Press q to quit.\n"
+      "Exit status: 0 success; 64 usage; 69 no quorum replied.");
+  add_duration(app, "--every", r.every, "Refresh interval");
+  app.add_value(
+      "-n,--times", "N", [&r](const std::string& s) { r.times = parse_number(s, 1'000'000); },
+      "Exit after N refreshes (default: no limit)");
+}
+
+void complete(const command_words& words, top_request& r) {
+  r.pattern = words.pattern();
+  r.nodes.nodes = words.nodes();
+}
 
 constexpr char quit_key = 'q';
 constexpr std::size_t rows_without_terminal = 20;
@@ -79,9 +103,7 @@ lock_scan scan_or_quit(const top_request& r, key_reader& keys, int exit_with) {
   return scan.get();
 }
 
-}  // namespace
-
-int top(const top_request& r) {
+int run(const top_request& r) {
   key_reader keys;
   int code = exit_code::ok;
   for (unsigned i = 1;; ++i) {
@@ -97,6 +119,14 @@ int top(const top_request& r) {
     print((terminal_size().rows > 0 ? "\x1b[H\x1b[2J" : "") + screen);
     if (i == r.times || keys.await(quit_key, r.every)) return code;
   }
+}
+
+}  // namespace
+
+command top_command() {
+  return make_command<top_request>(
+      {"top", "[OPTIONS] [PATTERN]", "Show a live view of the most contended locks"}, add_flags,
+      complete, run);
 }
 
 }  // namespace redlock::tool

@@ -6,6 +6,7 @@
 
 #include "diagnostics/each_node.h"
 #include "output/text.h"
+#include "util/text.h"
 
 namespace redlock::tool {
 namespace {
@@ -17,7 +18,9 @@ atomic_migration refused(const reply& error, const char* rule) {
 atomic_migration migration_on_redis(detail::node_connection& to) {
   const reply info = to.ask({words{"CLUSTER", "INFO"}}).front();
   if (info.is == reply::type::error) return refused(info, "+cluster|info");
-  return {.is_open = number_in(fields_of(info)["cluster_slot_migration_active_tasks"]) != 0};
+  return {.is_open =
+              util::number_in<std::int64_t>(fields_of(info)["cluster_slot_migration_active_tasks"])
+                  .value_or(0) != 0};
 }
 
 atomic_migration migration_on_valkey(detail::node_connection& to) {

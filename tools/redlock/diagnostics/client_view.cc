@@ -11,10 +11,12 @@
 #include <stdexcept>
 #include <thread>
 
+#include "api/config/listed_limits.h"
+#include "api/tool_access.h"
+#include "core/safety/lanes.h"
 #include "diagnostics/each_node.h"
-#include "redlock/detail/deployment_format.h"
-#include "redlock/detail/tool_access.h"
-#include "redlock/detail/ttl_limits.h"
+#include "protocol/errors.h"
+#include "protocol/stored_format.h"
 
 namespace redlock::tool {
 namespace {
@@ -83,10 +85,10 @@ std::string scratch_resource_on(const voting_server& server) {
   constexpr int names_max = 10'000;
   std::string resource = scratch_resource();
   if (server.topology != topology::cluster) return resource;
-  const std::vector<detail::voting_slot> by_lane = detail::voting_slots(1);
+  const std::vector<core::hash_slot> by_lane = core::voting_slots(1);
   for (int i = 0; i < names_max; ++i) {
     std::string name = fmt::format("{}/{}", resource, i);
-    const std::string& tag = by_lane[detail::lane_of_resource(name)].tag;
+    const std::string_view tag = by_lane[core::lane_of(name)].tag;
     if (std::ranges::count(server.tags, tag) > 0) return name;
   }
   return {};
@@ -103,10 +105,10 @@ void try_fence_keys(const options& o, const voting_server& server, const std::st
                     node_votes& n) try {
   const std::string key = o.key_prefix + (server.tags.empty() ? "" : server.tags[0]) + resource;
   const reply said =
-      connection_to(o, server).ask({{"EVAL", "return 1", "1", detail::fence_key(key)}})[0];
-  if (detail::trouble_of(said.text) != node_trouble::permission) return;
+      connection_to(o, server).ask({{"EVAL", "return 1", "1", protocol::fence_key(key)}})[0];
+  if (protocol::trouble_of(said.text) != node_trouble::permission) return;
   n.show(trouble_scope::fences, node_trouble::permission,
-         detail::fence_key("*") + ": " + said.text);
+         protocol::fence_key("*") + ": " + said.text);
 } catch (const std::runtime_error& why) {
   n.show(trouble_scope::fences, detail::cause_of(why), why.what());
 }

@@ -11,6 +11,7 @@
 #include <string>
 #include <utility>
 
+#include "core/safety/lanes.h"
 #include "output/text.h"
 
 namespace redlock::tool {
@@ -179,7 +180,7 @@ class deployment_diagnosis {
   // Suggests the moves that give each lane different masters, and keep the load even.
   void check_shared_lanes() {
     if (entry_.votes == 1) return;
-    const std::vector<detail::voting_slot> slots = detail::voting_slots(entry_.votes);
+    const std::vector<core::hash_slot> slots = core::voting_slots(entry_.votes);
     std::vector<server_address> owners = poll_.table.owners;
     struct sharing {
       std::vector<std::size_t> lanes;
@@ -187,11 +188,12 @@ class deployment_diagnosis {
     };
     std::map<std::string, sharing> by_master;
     for (std::size_t v = 0; v < owners.size(); ++v) {
-      const auto of_lane = std::span(owners).subspan(slots[v].lane * entry_.votes, entry_.votes);
+      const std::size_t lane = v / entry_.votes;
+      const auto of_lane = std::span(owners).subspan(lane * entry_.votes, entry_.votes);
       if (owners[v].host.empty() || std::ranges::count(of_lane, owners[v]) < 2) continue;
       sharing& shared = by_master[owners[v].name()];
-      if (shared.lanes.empty() || shared.lanes.back() != slots[v].lane) {
-        shared.lanes.push_back(slots[v].lane);
+      if (shared.lanes.empty() || shared.lanes.back() != lane) {
+        shared.lanes.push_back(lane);
       }
       if (const server_address* to = least_loaded(owners, of_lane)) {
         shared.moves.push_back(fmt::format("slot {} to {}", slots[v].number, to->name()));

@@ -12,10 +12,14 @@
 #include <string_view>
 #include <utility>
 
+#include "api/config/listed_limits.h"
+#include "api/messages/remedies.h"
+#include "api/messages/trouble_table.h"
 #include "diagnostics/clock_offset.h"
 #include "output/text.h"
-#include "redlock/detail/durability.h"
-#include "redlock/detail/ttl_limits.h"
+#include "protocol/durability.h"
+#include "protocol/errors.h"
+#include "util/text.h"
 
 namespace redlock::tool {
 namespace {
@@ -187,7 +191,7 @@ class diagnosis {
   void check_role(const node_report& n) {
     if (is_stray_cluster_node(n)) {
       add(severity::unsafe, "cluster", n, "runs in cluster mode, and has no vote",
-          stray_cluster_node_causes);
+          detail::stray_cluster_node_causes);
     }
     if (is_replica(n)) {
       const std::string master = field(n.info, "master_host") + ":" + field(n.info, "master_port");
@@ -251,12 +255,12 @@ class diagnosis {
   void check_durable(const node_report& n) {
     if (!n.is_declared_durable) return;
     const auto object = [&](const char* name, const std::string& why) {
-      add(severity::unsafe, name, n, "is declared durable, but " + why, detail::durable_remedy);
+      add(severity::unsafe, name, n, "is declared durable, but " + why, protocol::durable_remedy);
     };
     std::vector<std::string> against;
     for (const auto* shown : {&n.config, &n.info}) {
       for (const auto& [name, value] : *shown) {
-        if (detail::contradicts_durable(name, value))
+        if (protocol::contradicts_durable(name, value))
           against.push_back(fmt::format("{} is {}", name, value));
       }
     }
@@ -335,11 +339,11 @@ class diagnosis {
     if (is_replica(n) || is_stray_cluster_node(n)) return;
     std::set<std::string> told;
     const auto fix_of = [&](const std::string& error) {
-      const node_trouble kind = detail::trouble_of(error);
+      const node_trouble kind = protocol::trouble_of(error);
       return fix_for(kind == node_trouble::unknown ? n.cause : kind, error, contact_of(n));
     };
     for (const std::string& one : n.failures) {
-      const std::string error = detail::plain_error(one);
+      const std::string error(protocol::plain_error(one));
       if (!told.insert(error).second) continue;
       add(severity::unsafe, "failure", n, "fails at what locks need: " + error, fix_of(error));
     }
@@ -540,13 +544,15 @@ finding eviction_finding(const std::map<std::string, std::string>& info, const s
       fmt::format("{} when memory is short: maxmemory-policy is {}",
                   is_guarded ? "stops granting new locks" : "may give a lock two holders",
                   field(info, "maxmemory_policy"));
-  const std::int64_t limit = number_in(field(info, "maxmemory"));
+  const std::int64_t limit = util::number_in<std::int64_t>(field(info, "maxmemory")).value_or(0);
   if (limit > 0 && info.contains("used_memory")) {
-    what += fmt::format(", and it uses {} % of its maxmemory",
-                        100 * number_in(field(info, "used_memory")) / limit);
+    what += fmt::format(
+        ", and it uses {} % of its maxmemory",
+        100 * util::number_in<std::int64_t>(field(info, "used_memory")).value_or(0) / limit);
   }
   return {is_guarded ? severity::weak : severity::unsafe, "eviction", "", std::move(what),
-          eviction_fix(client, number_in(field(info, "evicted_keys")) > 0)};
+          eviction_fix(client,
+                       util::number_in<std::int64_t>(field(info, "evicted_keys")).value_or(0) > 0)};
 }
 
 finding restart_guard_finding(const std::string& node) {
@@ -558,7 +564,7 @@ finding restart_guard_finding(const std::string& node) {
 
 finding connection_finding(const std::string& error, node_trouble cause, const contact& to,
                            const detail::announcement* announced) {
-  finding f{severity::unsafe, "unreachable", "", detail::plain_error(error),
+  finding f{severity::unsafe, "unreachable", "", std::string(protocol::plain_error(error)),
             fix_for(cause, error, to)};
   if (announced == nullptr || announced->announcer.host.empty()) return f;
   const std::string at = announced->addresses.front().name();

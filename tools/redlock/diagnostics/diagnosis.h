@@ -12,7 +12,7 @@
 
 #include "diagnostics/client_view.h"
 #include "diagnostics/remedies.h"
-#include "redlock/detail/certificate_dates.h"
+#include "platform/certificate_dates.h"
 
 namespace redlock::tool {
 
@@ -53,7 +53,7 @@ struct node_report {
   std::chrono::nanoseconds round_trip{0};
   std::vector<std::string> flushes;  // those of FLUSHALL and FLUSHDB that it has run
   bool is_declared_durable = false;
-  detail::tls_dates certificates = {};
+  platform::tls_dates certificates = {};
 };
 
 enum class severity {

@@ -8,13 +8,13 @@
 #include <string>
 #include <vector>
 
+#include "api/node_connection.h"
 #include "diagnostics/vote_map.h"
-#include "redlock/detail/node_connection.h"
 
 namespace redlock::tool {
 
-using detail::reply;
 using detail::words;
+using protocol::reply;
 
 // Calls f(0) to f(count - 1), each on a thread of its own, and waits for all. An exception of f
 // ends the tool, after all have ended.

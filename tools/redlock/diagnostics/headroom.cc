@@ -7,6 +7,7 @@
 #include <algorithm>
 
 #include "output/text.h"
+#include "util/text.h"
 
 namespace redlock::tool {
 namespace {
@@ -15,11 +16,11 @@ constexpr std::chrono::seconds expiry_notice = std::chrono::days{30};
 constexpr double memory_percent_max = 80;
 
 // Automatic renewal usually replaces a certificate when a third of its lifetime is left.
-bool expires_soon(const detail::certificate_dates& c, std::chrono::sys_seconds now) {
+bool expires_soon(const platform::certificate_dates& c, std::chrono::sys_seconds now) {
   return c.expiry - now <= std::min(expiry_notice, (c.expiry - c.start) / 4);
 }
 
-std::string expiry_text(const detail::certificate_dates& c, std::chrono::sys_seconds now) {
+std::string expiry_text(const platform::certificate_dates& c, std::chrono::sys_seconds now) {
   const auto day = std::chrono::floor<std::chrono::days>(c.expiry);
   const std::chrono::year_month_day date(day);
   const std::chrono::hh_mm_ss time(c.expiry - day);
@@ -55,7 +56,8 @@ void check_memory(const node_report& n, std::vector<finding>& found) {
 
 memory_use memory_of(const node_report& n) {
   const auto bytes = [&n](const char* name) -> std::optional<std::int64_t> {
-    const std::int64_t count = n.info.contains(name) ? number_in(n.info.at(name)) : 0;
+    const std::int64_t count =
+        n.info.contains(name) ? util::number_in<std::int64_t>(n.info.at(name)).value_or(0) : 0;
     return count > 0 ? std::optional(count) : std::nullopt;
   };
   // A hidden maxmemory may be far below the machine's memory, which is then no substitute.
@@ -64,7 +66,7 @@ memory_use memory_of(const node_report& n) {
           !is_unlimited};
 }
 
-std::optional<detail::certificate_dates> client_certificate_in(
+std::optional<platform::certificate_dates> client_certificate_in(
     const std::vector<node_report>& all) {
   for (const node_report& n : all) {
     if (n.certificates.client) return n.certificates.client;

@@ -23,7 +23,7 @@ struct memory_use {
 [[nodiscard]] memory_use memory_of(const node_report& n);
 
 // The tool shows the same certificate to all masters.
-[[nodiscard]] std::optional<detail::certificate_dates> client_certificate_in(
+[[nodiscard]] std::optional<platform::certificate_dates> client_certificate_in(
     const std::vector<node_report>& all);
 
 // All findings are `weak`. Those about a master come first.

@@ -9,7 +9,7 @@
 #include <set>
 #include <string>
 
-#include "redlock/detail/ttl_limits.h"
+#include "api/config/listed_limits.h"
 
 namespace redlock::tool {
 namespace {

@@ -16,11 +16,13 @@
 #include <unordered_map>
 #include <utility>
 
+#include "api/deployment_format.h"
 #include "diagnostics/client_view.h"
 #include "exit_code.h"
 #include "output/text.h"
-#include "redlock/detail/deployment_format.h"
+#include "protocol/stored_format.h"
 #include "redlock/lock_manager.h"
+#include "util/text.h"
 
 namespace redlock::tool {
 namespace {
@@ -80,7 +82,8 @@ void look_at_hashes(const std::vector<std::string>& keys, std::string_view key_p
   const std::vector<reply> said = to.ask(questions);
   if (said[0].items.size() != 2) throw std::runtime_error(said[0].text);
   const std::int64_t now_ms =
-      number_in(said[0].items[0].text) * 1000 + number_in(said[0].items[1].text) / 1000;
+      util::number_in<std::int64_t>(said[0].items[0].text).value_or(0) * 1000 +
+      util::number_in<std::int64_t>(said[0].items[1].text).value_or(0) / 1000;
   for (std::size_t i = 0; i < keys.size(); ++i) {
     const std::string name = keys[i].substr(key_prefix.size());
     const reply& hash = said[i + 1];
@@ -102,7 +105,7 @@ void look_at_hashes(const std::vector<std::string>& keys, std::string_view key_p
 // Tries one queue first, or a user without the right would be denied once for each lock.
 bool may_read_queues(const std::string& lock, detail::node_connection& to, node_keys& found) {
   if (!found.may_read_queues) {
-    const reply length = to.ask({words{"LLEN", detail::queue_key(lock)}}).front();
+    const reply length = to.ask({words{"LLEN", protocol::queue_key(lock)}}).front();
     found.may_read_queues = !length.text.starts_with("NOPERM");
   }
   return *found.may_read_queues;
@@ -118,7 +121,7 @@ void look_at(const std::vector<reply>& names, std::string_view key_prefix,
   for (const reply& name : names) {
     questions.push_back({"GETRANGE", name.text, "0", "511"});
     questions.push_back({"PTTL", name.text});
-    if (reads_queues) questions.push_back({"LLEN", detail::queue_key(name.text)});
+    if (reads_queues) questions.push_back({"LLEN", protocol::queue_key(name.text)});
   }
   const std::vector<reply> said = to.ask(questions);
   std::vector<std::string> hashes;
@@ -126,7 +129,7 @@ void look_at(const std::vector<reply>& names, std::string_view key_prefix,
     const std::string& name = names[i].text;
     if (!name.starts_with(key_prefix)) throw std::runtime_error("an odd reply to SCAN");
     // A short prefix matches these, but no lock can have their names.
-    if (detail::is_reserved_key(name)) continue;
+    if (protocol::is_reserved_key(name)) continue;
     const reply& value = said[each * i];
     const reply& left = said[each * i + 1];
     if (has_left(value) || has_left(left)) continue;
@@ -140,7 +143,7 @@ void look_at(const std::vector<reply>& names, std::string_view key_prefix,
     if (is_string) {
       k.foreign = k.left == endless || value.text.empty();
       const bool is_holder =
-          k.foreign ? detail::has_token_form(value.text) : !detail::is_reservation(value.text);
+          k.foreign ? protocol::has_token_form(value.text) : !protocol::is_reservation(value.text);
       if (is_holder) k.holders = {{value.text, k.foreign ? endless_holder : k.left}};
     }
     // SCAN may name a key twice.

@@ -6,10 +6,10 @@
 #include <algorithm>
 #include <functional>
 
+#include "api/config/listed_limits.h"
 #include "diagnostics/lock_scan.h"
 #include "exit_code.h"
 #include "output/text.h"
-#include "redlock/detail/ttl_limits.h"
 
 namespace redlock::tool {
 namespace {

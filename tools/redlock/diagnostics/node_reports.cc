@@ -17,7 +17,10 @@
 #include "diagnostics/server_probes.h"
 #include "diagnostics/sharding.h"
 #include "output/text.h"
-#include "redlock/detail/durability.h"
+#include "protocol/durability.h"
+#include "protocol/errors.h"
+#include "protocol/stored_format.h"
+#include "util/text.h"
 
 namespace redlock::tool {
 namespace {
@@ -108,7 +111,7 @@ void read_tries(node_report& n, const reply& r) {
     if (!rule.empty()) {
       add(n.denials, {rule, purpose});
     } else if (!purpose.empty()) {
-      n.limits.emplace(purpose, detail::plain_error(r.items[i].text));
+      n.limits.emplace(purpose, protocol::plain_error(r.items[i].text));
     } else {
       n.failures.push_back(r.items[i].text);
       return;  // the others fail as it does
@@ -124,7 +127,7 @@ std::vector<question> reading_questions(topology of, bool is_declared_durable) {
       {{"INFO"}, "+info", "", "", [](node_report& n, const reply& r) { n.info = fields_of(r); }},
       {{"INFO", "commandstats"}, "+info", "see past flushes", "", read_flushes}};
   if (is_declared_durable) {
-    for (const char* const pattern : detail::durability_settings) {
+    for (const char* const pattern : protocol::durability_settings) {
       all.push_back({{"CONFIG", "GET", pattern},
                      "+config|get",
                      "see whether it is durable",
@@ -156,20 +159,20 @@ std::vector<question> writing_questions(topology of, const std::string& key_pref
            "",
            keys,
            read_tries},
-          {{"EVAL", "return 1", "1", detail::fence_key(key)},
+          {{"EVAL", "return 1", "1", protocol::fence_key(key)},
            "+eval",
            "take fenced locks",
-           '~' + detail::fence_key("*")},
-          {{"EVAL", "return 1", "1", detail::queue_key(key)},
+           '~' + protocol::fence_key("*")},
+          {{"EVAL", "return 1", "1", protocol::queue_key(key)},
            "+eval",
            of == topology::standalone ? purpose::queue : "",  // the markers are there, too
-           '~' + detail::queue_key("*")}};
+           '~' + protocol::queue_key("*")}};
 }
 
 // A refused EXEC ends the transaction too, so these leave none open.
 std::vector<question> transaction_questions(const std::string& tag) {
-  const std::string key = detail::queue_key(tag + "doctor");
-  return {{{"WATCH", key}, "+watch", purpose::watch, '~' + detail::queue_key("*")},
+  const std::string key = protocol::queue_key(tag + "doctor");
+  return {{{"WATCH", key}, "+watch", purpose::watch, '~' + protocol::queue_key("*")},
           {{"UNWATCH"}, "+unwatch", purpose::watch},
           {{"MULTI"}, "+multi", purpose::watch},
           {{"EXEC"}, "+exec", purpose::watch}};
@@ -177,10 +180,11 @@ std::vector<question> transaction_questions(const std::string& tag) {
 
 // Nothing else can be asked after it.
 question last_question(const std::string& tag) {
-  return {{tag.empty() ? "SUBSCRIBE" : "SSUBSCRIBE", detail::wakeup_channel(tag + "doctor")},
+  return {{tag.empty() ? "SUBSCRIBE" : "SSUBSCRIBE",
+           fmt::format("{}{}doctor", protocol::wakeup_prefix, tag)},
           tag.empty() ? "+subscribe" : "+ssubscribe",
           purpose::queue,
-          '&' + detail::wakeup_channel("*")};
+          fmt::format("&{}*", protocol::wakeup_prefix)};
 }
 
 void take(node_report& n, const question& asked, const reply& r) {
@@ -278,8 +282,9 @@ void read_clock(node_report& n, detail::node_connection& to) {
   const auto answered = system_clock::now();
   n.round_trip = answered - asked;
   if (time.items.size() != 2) return;
-  const auto shown = std::chrono::seconds{number_in(time.items[0].text)} +
-                     std::chrono::microseconds{number_in(time.items[1].text)};
+  const auto shown =
+      std::chrono::seconds{util::number_in<std::int64_t>(time.items[0].text).value_or(0)} +
+      std::chrono::microseconds{util::number_in<std::int64_t>(time.items[1].text).value_or(0)};
   n.clock_ahead = shown - (asked + n.round_trip / 2).time_since_epoch();
 }
 

@@ -6,9 +6,9 @@
 #include <string>
 #include <vector>
 
+#include "api/node_connection.h"
 #include "diagnostics/diagnosis.h"
 #include "diagnostics/list_change.h"
-#include "redlock/detail/node_connection.h"
 #include "redlock/options.h"
 
 namespace redlock::tool {

@@ -1,5 +1,4 @@
-// remedies: what to do about each error of a server, or of the connection to it, and the shell
-// commands that do it. No I/O.
+// remedies: the shell commands of doctor's advice, for one server and user. No I/O.
 
 #ifndef REDLOCK_TOOLS_REMEDIES_H
 #define REDLOCK_TOOLS_REMEDIES_H
@@ -7,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "redlock/detail/node_connection.h"
+#include "redlock/detail/answer_cause.h"
 #include "redlock/options.h"
 
 namespace redlock::tool {
@@ -21,9 +20,6 @@ struct contact {
   bool has_tls = false;
   bool is_sentinel = false;  // by the URI
 };
-
-inline constexpr const char* stray_cluster_node_causes =
-    "likely causes: redis:// in place of redis+cluster://, a wrong address";
 
 // True if a login or a certificate was refused.
 [[nodiscard]] bool is_refusal(node_trouble kind) noexcept;

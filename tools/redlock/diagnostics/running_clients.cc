@@ -6,8 +6,8 @@
 
 #include <algorithm>
 
+#include "api/config/listed_limits.h"
 #include "output/text.h"
-#include "redlock/detail/ttl_limits.h"
 
 namespace redlock::tool {
 namespace {

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "diagnostics/each_node.h"
+#include "protocol/errors.h"
 
 namespace redlock::tool {
 namespace {
@@ -231,10 +232,10 @@ void judge(node_report& n, const behaviour& b, const reply& r) {
   const bool is_error = r.is == reply::type::error;
   if (summary_of(r) == b.expected || (is_error && explains_errors(n, b))) return;
   if (is_error &&
-      (is_about_state(r.text) || detail::trouble_of(r.text) == node_trouble::slot_moves))
+      (is_about_state(r.text) || protocol::trouble_of(r.text) == node_trouble::slot_moves))
     return n.failures.push_back(r.text);
   const std::string what = fmt::format("{}{}{}", b.statement, is_error ? ": " : "",
-                                       is_error ? detail::plain_error(r.text) : "");
+                                       is_error ? protocol::plain_error(r.text) : "");
   if (b.limits.empty()) {
     n.deviations.push_back(what);
   } else {
@@ -248,8 +249,8 @@ bool is_about_state(std::string_view error) noexcept {
   using enum detail::node_trouble;
   constexpr std::array states{memory,  persistence,  replicas,    busy_script,
                               loading, cluster_down, max_clients, login};
-  return std::ranges::count(states, detail::trouble_of(error)) > 0 || error.contains("READONLY") ||
-         error.contains("MASTERDOWN");
+  return std::ranges::count(states, protocol::trouble_of(error)) > 0 ||
+         error.contains("READONLY") || error.contains("MASTERDOWN");
 }
 
 void probe_server(node_report& n, detail::node_connection& to, const std::string& scratch_key) {

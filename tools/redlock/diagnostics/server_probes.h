@@ -6,8 +6,8 @@
 #include <string>
 #include <string_view>
 
+#include "api/node_connection.h"
 #include "diagnostics/diagnosis.h"
-#include "redlock/detail/node_connection.h"
 
 namespace redlock::tool {
 

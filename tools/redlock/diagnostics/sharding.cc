@@ -9,7 +9,7 @@
 
 #include "diagnostics/each_node.h"
 #include "diagnostics/server_probes.h"
-#include "redlock/detail/deployment_format.h"
+#include "protocol/stored_format.h"
 
 namespace redlock::tool {
 namespace {
@@ -32,7 +32,7 @@ constexpr const char* delete_key = "return redis.call('DEL', KEYS[1])";
 words keys_to_try(const std::string& key_prefix, const std::string& scratch_name) {
   words keys;
   for (const std::string& family :
-       {key_prefix, detail::fence_key(key_prefix), detail::queue_key("")}) {
+       {key_prefix, protocol::fence_key(key_prefix), protocol::queue_key("")}) {
     for (int i = 0; i < keys_per_family; ++i) {
       keys.push_back(fmt::format("{}{}/{{{}}}", family, scratch_name, keys.size()));
     }

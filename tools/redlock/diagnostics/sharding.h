@@ -5,7 +5,7 @@
 
 #include <string>
 
-#include "redlock/detail/node_connection.h"
+#include "api/node_connection.h"
 
 namespace redlock::tool {
 

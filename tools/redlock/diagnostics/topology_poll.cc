@@ -7,6 +7,9 @@
 
 #include "diagnostics/each_node.h"
 #include "output/text.h"
+#include "protocol/errors.h"
+#include "protocol/sentinel_members.h"
+#include "util/text.h"
 
 namespace redlock::tool {
 namespace {
@@ -18,7 +21,7 @@ constexpr int poll_rounds_max = 6;
 void note_refusal(witness_report& w, const reply& r, const char* rule) {
   if (r.is != reply::type::error) return;
   if (w.error.empty()) w.error = r.text;
-  w.cause = detail::trouble_of(w.error);
+  w.cause = protocol::trouble_of(w.error);
   if (r.text.starts_with("NOPERM")) w.denied.emplace_back(rule);
 }
 
@@ -29,7 +32,7 @@ reply poll_sentinel(detail::node_connection& to, const std::string& group, witne
   note_refusal(w, said[1], "+sentinel|master");
   if (said[0].is == reply::type::text) w.sentinel_id = said[0].text;
   if (const std::string others = pairs_of(said[1])["num-other-sentinels"]; !others.empty()) {
-    w.sentinels_known = static_cast<std::size_t>(std::max<std::int64_t>(number_in(others), 0)) + 1;
+    w.sentinels_known = util::number_in<std::size_t>(others).value_or(0) + 1;
   }
   return said[1];
 }
@@ -160,7 +163,7 @@ topology_poll poll_entry(const options& o, std::size_t entry, poll_scope scope) 
   topology_poll s;
   std::vector<detail::witness_poll> polls;  // one for each witness
   const bool is_cluster = e.topology == topology::cluster;
-  const bool finds_peers = o.restart_guard && e.restart_guard && detail::may_hide_sentinels(e);
+  const bool finds_peers = o.restart_guard && e.restart_guard && protocol::may_hide_sentinels(e);
   std::size_t listed = 0;
   for (int round = 0; round < poll_rounds_max; ++round) {
     if (!add_witnesses(s, round == 0 ? listed_addresses(e) : named_addresses(e, s.table, scope))) {

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "redlock/detail/deployment_format.h"
+#include "api/deployment_format.h"
 
 namespace redlock::tool {
 

@@ -9,6 +9,8 @@
 #include <map>
 #include <numeric>
 
+#include "core/safety/lanes.h"
+
 namespace redlock::tool {
 namespace {
 
@@ -42,7 +44,7 @@ voting_server server_of(const endpoint& e, std::size_t entry, const topology_pol
 }
 
 void add_cluster(vote_map& map, const endpoint& e, std::size_t entry, const topology_poll& s) {
-  const std::vector<detail::voting_slot> slots = detail::voting_slots(e.votes);
+  const std::vector<core::hash_slot> slots = core::voting_slots(e.votes);
   std::map<std::string, server_address> owners;
   for (const server_address& at : s.table.owners) owners[at.name()] = at;
   std::map<std::string, std::size_t> index;
@@ -54,15 +56,15 @@ void add_cluster(vote_map& map, const endpoint& e, std::size_t entry, const topo
   map.lanes.resize(slots.size() / e.votes, lane(map.lanes.front()));
   for (std::size_t v = 0; v < slots.size(); ++v) {
     const std::size_t server = index[s.table.owners[v].name()];
-    map.servers[server].tags.push_back(slots[v].tag);
-    map.lanes[slots[v].lane].push_back({server, slots[v].number, slots[v].tag});
+    map.servers[server].tags.emplace_back(slots[v].tag);
+    map.lanes[v / e.votes].push_back({server, slots[v].number, std::string(slots[v].tag)});
   }
 }
 
 }  // namespace
 
 const lane& vote_map::lane_of(std::string_view resource) const {
-  return lanes[lanes.size() == 1 ? 0 : detail::lane_of_resource(resource)];
+  return lanes[lanes.size() == 1 ? 0 : core::lane_of(resource)];
 }
 
 std::optional<std::string_view> vote_map::resource_of(std::size_t server,

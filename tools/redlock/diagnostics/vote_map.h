@@ -12,8 +12,8 @@
 #include <string_view>
 #include <vector>
 
+#include "client/node_votes.h"
 #include "diagnostics/topology_poll.h"
-#include "redlock/detail/node_votes.h"
 
 namespace redlock::tool {
 

@@ -5,7 +5,6 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <iterator>
 #include <set>
 #include <sstream>
@@ -13,6 +12,7 @@
 #include <string_view>
 
 #include "arguments/duration.h"
+#include "util/text.h"
 
 namespace redlock::tool {
 namespace {
@@ -38,9 +38,8 @@ std::string route_name(const std::string& word) {
 }
 
 unsigned server_number(const std::string& word) {
-  unsigned number = 0;
-  const auto [end, error] = std::from_chars(word.data(), word.data() + word.size(), number);
-  if (error != std::errc{} || end != word.data() + word.size() || number == 0) {
+  const unsigned number = util::number_in<unsigned>(word).value_or(0);
+  if (number == 0) {
     throw std::invalid_argument(fmt::format(
         "'{}' is not the number of a server; list those that the sandbox has printed, as in 1 2",
         word));

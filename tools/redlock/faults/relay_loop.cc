@@ -22,36 +22,27 @@
 #include <utility>
 
 #include "exit_code.h"
+#include "platform/uv/uv_handle.h"
 #include "process/descriptor.h"
 #include "sandbox/loopback.h"
 
 namespace redlock::tool {
 namespace relaying {
 
+using platform::uv::uv_handle;
 using relay_clock = std::chrono::steady_clock;
 
 void check_uv(int result, const char* call) {
   if (result != 0) throw failed(exit_code::system, std::string(call) + ": " + uv_strerror(result));
 }
 
-// libuv frees a handle later, but calls none of its other callbacks from now on.
-struct handle_closer {
-  template <class Handle>
-  void operator()(Handle* h) const noexcept {
-    uv_close(reinterpret_cast<uv_handle_t*>(h),
-             [](uv_handle_t* closed) { delete reinterpret_cast<Handle*>(closed); });
-  }
-};
-template <class Handle>
-using uv_ptr = std::unique_ptr<Handle, handle_closer>;
-
 template <class Handle, class... Arguments>
-uv_ptr<Handle> make_handle(int (*init)(uv_loop_t*, Handle*, Arguments...), uv_loop_t* loop,
-                           void* owner, Arguments... arguments) {
+uv_handle<Handle> make_handle(int (*init)(uv_loop_t*, Handle*, Arguments...), uv_loop_t* loop,
+                              void* owner, Arguments... arguments) {
   auto h = std::make_unique<Handle>();
   check_uv(init(loop, h.get(), arguments...), "libuv");
   h->data = owner;
-  return uv_ptr<Handle>(h.release());
+  return uv_handle<Handle>(h.release());
 }
 
 // Calls a function while its socket is ready. The function may destroy this object.
@@ -79,7 +70,7 @@ class polled_socket {
 
  private:
   descriptor socket_;  // It must be closed after the handle.
-  uv_ptr<uv_poll_t> poll_;
+  uv_handle<uv_poll_t> poll_;
   std::function<void()> on_ready_;
   int events_ = 0;
 };
@@ -189,7 +180,7 @@ class relayed_connection {
   polled_socket client_;
   // It is never replaced, since a second connection could reach another server process.
   std::optional<polled_socket> server_;
-  uv_ptr<uv_timer_t> timer_;
+  uv_handle<uv_timer_t> timer_;
   held_bytes requests_;
   held_bytes replies_;
 };
@@ -326,7 +317,7 @@ class relay_loop::state {
   std::map<std::uint16_t, relaying::tcp_relay> relays_;
   std::mutex mutex_;
   std::packaged_task<void()> task_;
-  relaying::uv_ptr<uv_async_t> wake_;
+  relaying::uv_handle<uv_async_t> wake_;
   std::thread thread_;
 };
 

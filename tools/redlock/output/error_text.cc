@@ -8,8 +8,8 @@
 #include <array>
 #include <utility>
 
+#include "client/option_name.h"
 #include "output/text.h"
-#include "redlock/detail/option_name.h"
 #include "redlock/options.h"
 
 namespace redlock::tool {

@@ -9,7 +9,7 @@
 #include <span>
 
 #include "diagnostics/long_locks.h"
-#include "output/json.h"
+#include "output/json_line.h"
 #include "output/text.h"
 
 namespace redlock::tool {

@@ -8,7 +8,7 @@
 #include <span>
 #include <string_view>
 
-#include "output/json.h"
+#include "output/json_line.h"
 #include "output/table.h"
 #include "output/text.h"
 #include "output/waiter_text.h"

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "redlock/detail/node_votes.h"
+#include "client/node_votes.h"
 
 namespace redlock::tool {
 

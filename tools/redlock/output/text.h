@@ -3,7 +3,6 @@
 #ifndef REDLOCK_TOOLS_TEXT_H
 #define REDLOCK_TOOLS_TEXT_H
 
-#include <cstdint>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -20,9 +19,6 @@ namespace redlock::tool {
 // Printable text in at most `bytes` bytes, with ".." for what is left out. Most of the rest is the
 // end, since similar names usually differ there.
 [[nodiscard]] std::string shortened(std::string_view text, std::size_t bytes);
-
-// 0 if it is none.
-[[nodiscard]] std::int64_t number_in(std::string_view text) noexcept;
 
 // The first two numbers of a version such as "8.4.1". A missing one is 0.
 [[nodiscard]] std::pair<int, int> version_in(std::string_view text) noexcept;

@@ -4,11 +4,11 @@
 
 #include <chrono>
 
-#include "output/json.h"
+#include "output/json_line.h"
 
 namespace redlock::tool {
 
-std::string as_json(const lease& held) {
+std::string token_json(const lease& held) {
   json out;
   out["resource"] = std::string(held.resource());
   out["token"] = std::string(held.token());

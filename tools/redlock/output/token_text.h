@@ -11,7 +11,7 @@
 namespace redlock::tool {
 
 // One line: {"resource","token","valid_ms"}; valid_ms is how long it is held from now on.
-[[nodiscard]] std::string as_json(const lease& held);
+[[nodiscard]] std::string token_json(const lease& held);
 
 }  // namespace redlock::tool
 

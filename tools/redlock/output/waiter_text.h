@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "output/json.h"
+#include "output/json_line.h"
 #include "redlock/status.h"
 
 namespace redlock::tool {

@@ -13,6 +13,7 @@
 #include <fstream>
 
 #include "output/text.h"
+#include "util/text.h"
 
 namespace redlock::tool {
 namespace {
@@ -39,7 +40,8 @@ std::optional<std::int64_t> permits_shown(const process& p, std::string_view res
     std::string permits;
     std::getline(file, permits);
     for (std::string line; std::getline(file, line);) {
-      if (holder.empty() ? line.starts_with(wanted) : line == wanted) return number_in(permits);
+      if (holder.empty() ? line.starts_with(wanted) : line == wanted)
+        return util::number_in<std::int64_t>(permits).value_or(0);
     }
   }
   return {};

@@ -24,6 +24,7 @@
 
 #include "output/text.h"
 #include "process/descriptor.h"
+#include "util/text.h"
 
 namespace redlock::tool {
 namespace {
@@ -40,7 +41,7 @@ std::optional<process> read_stat(int directory, const std::string& path) {
   const auto close = text.rfind(") ");
   if (open == text.npos || close == text.npos) return std::nullopt;
   process p;
-  p.id = static_cast<pid_t>(number_in(text.substr(0, open)));
+  p.id = util::number_in<pid_t>(text.substr(0, open)).value_or(0);
   p.name = text.substr(open + 2, close - open - 2);
   text.remove_prefix(close + 2);
 
@@ -53,10 +54,10 @@ std::optional<process> read_stat(int directory, const std::string& path) {
   }
   p.is_zombie = field[3] == "Z";
   p.is_stopped = field[3] == "T";
-  p.parent = static_cast<pid_t>(number_in(field[4]));
-  p.group = static_cast<pid_t>(number_in(field[5]));
-  p.started = static_cast<std::uint64_t>(number_in(field[22]));
-  p.ignored = static_cast<std::uint64_t>(number_in(field[33]));
+  p.parent = util::number_in<pid_t>(field[4]).value_or(0);
+  p.group = util::number_in<pid_t>(field[5]).value_or(0);
+  p.started = util::number_in<std::uint64_t>(field[22]).value_or(0);
+  p.ignored = util::number_in<std::uint64_t>(field[33]).value_or(0);
   return p;
 }
 
@@ -91,7 +92,7 @@ std::multimap<pid_t, process> processes_by_parent() {
   std::error_code error;
   for (std::filesystem::directory_iterator entry("/proc", error), end; !error && entry != end;
        entry.increment(error)) {
-    if (number_in(entry->path().filename().native()) == 0) continue;
+    if (util::number_in<std::int64_t>(entry->path().filename().native()).value_or(0) == 0) continue;
     if (const auto p = read_stat(AT_FDCWD, entry->path() / "stat")) all.emplace(p->parent, *p);
   }
   return all;

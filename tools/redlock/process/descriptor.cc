@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "output/text.h"
+#include "util/text.h"
 
 namespace redlock::tool {
 namespace {
@@ -22,7 +23,7 @@ void close_from(int first) {
   std::error_code error;
   for (std::filesystem::directory_iterator entry("/proc/self/fd", error), end;
        !error && entry != end; entry.increment(error)) {
-    open.push_back(static_cast<int>(number_in(entry->path().filename().native())));
+    open.push_back(util::number_in<int>(entry->path().filename().native()).value_or(0));
   }
   for (const int fd : open) {
     if (fd >= first) ::close(fd);

@@ -9,6 +9,7 @@
 #include <cstring>
 
 #include "output/text.h"
+#include "util/text.h"
 
 namespace redlock::tool {
 namespace {
@@ -19,7 +20,7 @@ constexpr std::size_t packet_text_max = 16384;
 }  // namespace
 
 received_signal signal_in(const watchdog_message& m) {
-  return {static_cast<int>(m.value), static_cast<pid_t>(number_in(m.text))};
+  return {static_cast<int>(m.value), util::number_in<pid_t>(m.text).value_or(0)};
 }
 
 std::pair<watchdog_channel, watchdog_channel> watchdog_channel::make_pair() {

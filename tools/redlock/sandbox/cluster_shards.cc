@@ -4,8 +4,8 @@
 
 #include <algorithm>
 
+#include "core/safety/lanes.h"
 #include "diagnostics/each_node.h"
-#include "redlock/detail/deployment_format.h"
 #include "sandbox/deployments.h"
 
 namespace redlock::tool {
@@ -69,9 +69,9 @@ bool knows_cluster(const server& node, const std::vector<std::string>& master_id
 
 std::vector<std::string> tags_of_shard(std::size_t shard, std::size_t shards) {
   std::vector<std::string> tags;
-  for (const detail::voting_slot& slot : detail::voting_slots(cluster_votes)) {
+  for (const core::hash_slot& slot : core::voting_slots(cluster_votes)) {
     if (slot.number >= first_slot(shard, shards) && slot.number < first_slot(shard + 1, shards)) {
-      tags.push_back(slot.tag);
+      tags.emplace_back(slot.tag);
     }
   }
   return tags;

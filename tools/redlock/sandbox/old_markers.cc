@@ -2,8 +2,8 @@
 
 #include <chrono>
 
+#include "api/deployment_format.h"
 #include "diagnostics/each_node.h"
-#include "redlock/detail/deployment_format.h"
 #include "sandbox/deployments.h"
 
 namespace redlock::tool {

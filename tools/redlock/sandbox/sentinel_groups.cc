@@ -6,6 +6,7 @@
 #include "diagnostics/each_node.h"
 #include "output/text.h"
 #include "sandbox/deployments.h"
+#include "util/text.h"
 
 namespace redlock::tool {
 namespace {
@@ -29,8 +30,10 @@ server_role sentinel_role(const std::vector<const server*>& masters) {
 
 bool knows_group(const server& sentinel, const std::string& group) {
   auto known = pairs_of(sentinel.ask({"SENTINEL", "MASTER", group}));
-  return !known["runid"].empty() && number_in(known["num-slaves"]) == 1 &&
-         number_in(known["num-other-sentinels"]) == sentinel_count - 1;
+  return !known["runid"].empty() &&
+         util::number_in<std::int64_t>(known["num-slaves"]).value_or(0) == 1 &&
+         util::number_in<std::int64_t>(known["num-other-sentinels"]).value_or(0) ==
+             sentinel_count - 1;
 }
 
 }  // namespace

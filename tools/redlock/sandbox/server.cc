@@ -141,15 +141,15 @@ void server::start_elsewhere() {
 
 bool server::is_ready() const { return is_running() && answers(port_, pid_); }
 
-detail::reply server::ask(const detail::words& command) const {
+protocol::reply server::ask(const detail::words& command) const {
   if (!connection_) {
     options o;
     o.nodes = {endpoint(address())};
     o.connect_timeout = reply_patience;
     connection_.emplace(o, 0);
   }
-  detail::reply said = std::move(connection_->ask({command}).front());
-  if (said.is == detail::reply::type::error) throw std::runtime_error(said.text);
+  protocol::reply said = std::move(connection_->ask({command}).front());
+  if (said.is == protocol::reply::type::error) throw std::runtime_error(said.text);
   return said;
 }
 

@@ -10,9 +10,9 @@
 #include <optional>
 #include <string>
 
+#include "api/node_connection.h"
 #include "process/descriptor.h"
 #include "process/program.h"
-#include "redlock/detail/node_connection.h"
 
 namespace redlock::tool {
 
@@ -59,7 +59,7 @@ class server {
 
   // Throws std::runtime_error if it cannot be reached, or replies with an error. REQUIRES:
   // is_ready() has been true.
-  detail::reply ask(const detail::words& command) const;
+  protocol::reply ask(const detail::words& command) const;
   void disconnect() noexcept { connection_.reset(); }  // until the next ask()
 
   // Takes note of its end, if it has ended. To be called when a child has ended.

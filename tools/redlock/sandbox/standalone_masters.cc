@@ -4,9 +4,9 @@
 
 #include <algorithm>
 
+#include "api/config/listed_limits.h"
 #include "diagnostics/client_view.h"
 #include "output/streams.h"
-#include "redlock/detail/ttl_limits.h"
 #include "sandbox/server_set.h"
 
 namespace redlock::tool {

@@ -1,8 +1,8 @@
-// deployment_format: the library's own readers of key names, stored values and witnesses' replies.
-// They are for the command-line tool, and not a part of the library's interface. No I/O.
+// deployment_format: reads a node_connection's replies as a client would: stored hashes, and the
+// polls of witnesses. For the command-line tool. No I/O.
 
-#ifndef REDLOCK_DETAIL_DEPLOYMENT_FORMAT_H
-#define REDLOCK_DETAIL_DEPLOYMENT_FORMAT_H
+#ifndef REDLOCK_LIB_API_DEPLOYMENT_FORMAT_H
+#define REDLOCK_LIB_API_DEPLOYMENT_FORMAT_H
 
 #include <chrono>
 #include <cstdint>
@@ -11,23 +11,10 @@
 #include <string_view>
 #include <vector>
 
-#include "redlock/detail/export.h"
-#include "redlock/detail/node_connection.h"
+#include "protocol/reply.h"
 #include "redlock/options.h"
 
 namespace redlock::detail {
-
-// The names of a lock's queue and fence counter, and of a manager's channel for wake-ups.
-[[nodiscard]] REDLOCK_API std::string queue_key(std::string_view lock_key);
-[[nodiscard]] REDLOCK_API std::string fence_key(std::string_view lock_key);
-[[nodiscard]] REDLOCK_API std::string wakeup_channel(std::string_view id);
-// True if the key is one of the library's own, and so cannot be a lock.
-[[nodiscard]] REDLOCK_API bool is_reserved_key(std::string_view key) noexcept;
-
-// True if `value` has the form `base.attempt@name`, whatever the attempt and the name's length.
-[[nodiscard]] REDLOCK_API bool has_token_form(std::string_view value) noexcept;
-// True if a lock with this value is reserved for a woken waiter, and has no holder.
-[[nodiscard]] REDLOCK_API bool is_reservation(std::string_view value) noexcept;
 
 struct stored_entry {
   std::chrono::milliseconds deadline{0};  // since 1970; 0 if the number is out of range
@@ -38,37 +25,24 @@ struct stored_hash {
   bool has_foreign_field = false;
 };
 // Reads a lock's hash from a reply that lists its fields and values in turn.
-[[nodiscard]] REDLOCK_API stored_hash read_stored_hash(const reply& fields);
-
-struct voting_slot {
-  std::size_t lane = 0;
-  std::uint16_t number = 0;
-  std::string tag;  // with its braces; it follows the key prefix
-};
-
-// Sorted by lane. REQUIRES: `votes` is 1 or 3.
-[[nodiscard]] REDLOCK_API std::vector<voting_slot> voting_slots(std::size_t votes);
-
-// `resource` is the name without the key prefix.
-[[nodiscard]] REDLOCK_API std::size_t lane_of_resource(std::string_view resource) noexcept;
+[[nodiscard]] stored_hash read_stored_hash(const protocol::reply& fields);
 
 // The command that writes a marker with any date. A date in the past skips the guard of a new
 // owner, so it is safe only if the vote has never had another owner or a lock. `tag` is empty for a
 // Sentinel group.
-[[nodiscard]] REDLOCK_API words write_marker_command(std::string_view tag, std::string_view run_id,
-                                                     std::string_view replid, std::uint64_t epoch,
-                                                     std::chrono::milliseconds since_1970);
-
-// True if the entry lists one or two Sentinels by name, so that clients look for the others.
-[[nodiscard]] REDLOCK_API bool may_hide_sentinels(const endpoint& e);
+[[nodiscard]] std::vector<std::string> write_marker_command(std::string_view tag,
+                                                            std::string_view run_id,
+                                                            std::string_view replid,
+                                                            std::uint64_t epoch,
+                                                            std::chrono::milliseconds since_1970);
 
 struct witness_poll {
   server_address asked;
   std::string sentinel_id;              // the reply to SENTINEL MYID
-  reply said;                           // the reply to SENTINEL MASTER or CLUSTER NODES
-  reply peers = {};                     // the reply to SENTINEL SENTINELS, if it was asked
+  protocol::reply said;                 // the reply to SENTINEL MASTER or CLUSTER NODES
+  protocol::reply peers = {};           // the reply to SENTINEL SENTINELS, if it was asked
   std::vector<std::string> hosts = {};  // the addresses of its name, in that case
-  reply replicas = {};                  // the reply to SENTINEL REPLICAS, if it was asked
+  protocol::reply replicas = {};        // the reply to SENTINEL REPLICAS, if it was asked
 };
 
 // A server, as the witnesses know it.
@@ -79,8 +53,8 @@ struct announcement {
 };
 
 struct owner_table {
-  // By vote: one for a Sentinel group, else one for each of voting_slots(). It is the owner that a
-  // majority names, or else the client's best guess. The host is empty if there is none.
+  // By vote: one for a Sentinel group, else one for each of core::voting_slots(). It is the owner
+  // that a majority names, or else the client's best guess. The host is empty if there is none.
   std::vector<server_address> owners;
   std::vector<server_address> masters;  // a cluster's masters with slots, as most replies list them
   std::uint64_t masters_id = 0;         // identifies that list
@@ -105,9 +79,8 @@ struct owner_table {
 
 // Judges the polls as a client does. REQUIRES: `of` is a valid Sentinel group or cluster, and
 // the polls of listed addresses come first. A poll that has failed has only `asked`.
-[[nodiscard]] REDLOCK_API owner_table read_polls(const endpoint& of,
-                                                 const std::vector<witness_poll>& polls);
+[[nodiscard]] owner_table read_polls(const endpoint& of, const std::vector<witness_poll>& polls);
 
 }  // namespace redlock::detail
 
-#endif  // REDLOCK_DETAIL_DEPLOYMENT_FORMAT_H
+#endif  // REDLOCK_LIB_API_DEPLOYMENT_FORMAT_H

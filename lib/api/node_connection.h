@@ -1,53 +1,31 @@
 // node_connection: a connection to one node for any command. For programs that look at servers and
-// at all keys, as the command-line tool does; not a part of the library's interface.
+// at all keys, as the command-line tool does.
 
-#ifndef REDLOCK_DETAIL_NODE_CONNECTION_H
-#define REDLOCK_DETAIL_NODE_CONNECTION_H
+#ifndef REDLOCK_LIB_API_NODE_CONNECTION_H
+#define REDLOCK_LIB_API_NODE_CONNECTION_H
 
 #include <cstdint>
 #include <memory>
 #include <stdexcept>
 #include <string>
-#include <string_view>
 #include <vector>
 
+#include "platform/certificate_dates.h"
+#include "protocol/reply.h"
 #include "redlock/detail/answer_cause.h"
-#include "redlock/detail/certificate_dates.h"
-#include "redlock/detail/export.h"
 #include "redlock/options.h"
 
 namespace redlock::detail {
-
-struct reply {
-  enum class type : std::uint8_t { nothing, text, number, list, error };
-  type is = type::nothing;
-  std::string text;  // of an error, too
-  std::int64_t number = 0;
-  std::vector<reply> items;
-};
 
 using words = std::vector<std::string>;  // of a command
 
 enum class server_role : std::uint8_t { master, witness };
 
-// The std::runtime_error that node_connection throws if it knows the cause.
-struct REDLOCK_API connect_failure : std::runtime_error {
-  connect_failure(node_trouble its_cause, const std::string& text)
-      : std::runtime_error(text), cause(its_cause) {}
-  node_trouble cause;
-};
-
-// Not inline, so that this header compiles with -fno-rtti.
-[[nodiscard]] REDLOCK_API node_trouble cause_of(const std::runtime_error& error) noexcept;
-
-// Returns the kind of a server's error.
-[[nodiscard]] REDLOCK_API node_trouble trouble_of(std::string_view error) noexcept;
-
-// Returns a server's error as the library's messages show it, without a script's digest and line.
-[[nodiscard]] REDLOCK_API std::string plain_error(std::string_view error);
+// Returns the kind of an exception of node_connection.
+[[nodiscard]] node_trouble cause_of(const std::runtime_error& error) noexcept;
 
 // Thread safety: one thread at a time.
-class REDLOCK_API node_connection {
+class node_connection {
  public:
   // Takes credentials, certificates and time-outs from the options. Throws
   // lock_error(invalid_argument).
@@ -65,13 +43,13 @@ class REDLOCK_API node_connection {
   // long as looking up the name takes, and then until the server has been silent for
   // options::connect_timeout, or for a minute in all. Throws std::runtime_error with the reason if
   // the server cannot be reached, or does not let us in.
-  std::vector<reply> ask(const std::vector<words>& commands);
+  std::vector<protocol::reply> ask(const std::vector<words>& commands);
 
   [[nodiscard]] std::string name() const;  // endpoint::name()
   // The IP address that it has connected to; empty for a unix socket, and before.
   [[nodiscard]] std::string address() const;
   // Those of the last TLS handshake, even if ask() has then failed.
-  [[nodiscard]] tls_dates certificates() const;
+  [[nodiscard]] platform::tls_dates certificates() const;
   // The IP addresses of its host name; empty if the lookup fails, or without a name. It blocks.
   [[nodiscard]] std::vector<std::string> look_up() const;
 
@@ -82,4 +60,4 @@ class REDLOCK_API node_connection {
 
 }  // namespace redlock::detail
 
-#endif  // REDLOCK_DETAIL_NODE_CONNECTION_H
+#endif  // REDLOCK_LIB_API_NODE_CONNECTION_H

@@ -1,14 +1,14 @@
 // key_text: recognises a private key that was given in place of its file's path, so that no message
-// repeats it. For the library and the command-line tool; not a part of the library's interface.
+// repeats it.
 
-#ifndef REDLOCK_DETAIL_KEY_TEXT_H
-#define REDLOCK_DETAIL_KEY_TEXT_H
+#ifndef REDLOCK_LIB_UTIL_KEY_TEXT_H
+#define REDLOCK_LIB_UTIL_KEY_TEXT_H
 
 #include <algorithm>
 #include <string>
 #include <string_view>
 
-namespace redlock::detail {
+namespace redlock::util {
 
 // True for PEM, DER and JWK, and for a run of base64 or hexadecimal digits that could be a whole
 // key. No valid host name is taken for one. An unusual path can be, so do not refuse a path for it.
@@ -35,6 +35,6 @@ namespace redlock::detail {
   return looks_like_key(path) ? "(not shown, since it looks like a key instead of a path)" : path;
 }
 
-}  // namespace redlock::detail
+}  // namespace redlock::util
 
-#endif  // REDLOCK_DETAIL_KEY_TEXT_H
+#endif  // REDLOCK_LIB_UTIL_KEY_TEXT_H

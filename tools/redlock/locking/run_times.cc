@@ -1,8 +1,8 @@
-#include "arguments/run_times.h"
+#include "locking/run_times.h"
 
 #include <algorithm>
 
-#include "redlock/detail/ttl_limits.h"
+#include "api/config/listed_limits.h"
 
 namespace redlock::tool {
 namespace {
@@ -32,11 +32,11 @@ nanoseconds default_stop_margin(nanoseconds ttl, double drift_factor) {
 
 }  // namespace
 
-void choose_times(run_request& r, const given_times& given) {
-  const nanoseconds wanted = r.once_per != 0s ? ttl_for_period(r.once_per, given) : usual_ttl;
-  r.lock.ttl = given.ttl.value_or(std::min(wanted, detail::longest_ttl(r.nodes)));
-  r.lock.stop_margin =
-      given.stop_margin.value_or(default_stop_margin(r.lock.ttl, r.nodes.drift_factor));
+void choose_times(lock_options& lock, const given_times& given, const options& o,
+                  nanoseconds once_per) {
+  const nanoseconds wanted = once_per != 0s ? ttl_for_period(once_per, given) : usual_ttl;
+  lock.ttl = given.ttl.value_or(std::min(wanted, detail::longest_ttl(o)));
+  lock.stop_margin = given.stop_margin.value_or(default_stop_margin(lock.ttl, o.drift_factor));
 }
 
 }  // namespace redlock::tool

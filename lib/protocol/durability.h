@@ -1,13 +1,12 @@
-// durability: what a server can show that contradicts durable=1. For the library and the
-// command-line tool; not a part of the library's interface.
+// durability: what a server can show that contradicts durable=1.
 
-#ifndef REDLOCK_DETAIL_DURABILITY_H
-#define REDLOCK_DETAIL_DURABILITY_H
+#ifndef REDLOCK_LIB_PROTOCOL_DURABILITY_H
+#define REDLOCK_LIB_PROTOCOL_DURABILITY_H
 
 #include <array>
 #include <string_view>
 
-namespace redlock::detail {
+namespace redlock::protocol {
 
 // The patterns for CONFIG GET. Redis 6.2 takes only one in each command.
 inline constexpr std::array<const char*, 2> durability_settings{{"*append*", "io-threads"}};
@@ -32,6 +31,6 @@ inline constexpr std::array<const char*, 2> durability_settings{{"*append*", "io
 inline constexpr const char* durable_remedy =
     "remove durable=1 from every client before you change or restart any server";
 
-}  // namespace redlock::detail
+}  // namespace redlock::protocol
 
-#endif  // REDLOCK_DETAIL_DURABILITY_H
+#endif  // REDLOCK_LIB_PROTOCOL_DURABILITY_H

@@ -1,16 +1,12 @@
 // option_name: an option, as a message names it. The library writes "lock_options::stop_margin"
 // where the command-line tool writes "--stop-margin". A name is spelled when the message is made,
 // so that nothing has to search a finished message, which may contain the user's text.
-//
-// It is not a part of the library's interface.
 
-#ifndef REDLOCK_DETAIL_OPTION_NAME_H
-#define REDLOCK_DETAIL_OPTION_NAME_H
+#ifndef REDLOCK_LIB_CLIENT_OPTION_NAME_H
+#define REDLOCK_LIB_CLIENT_OPTION_NAME_H
 
 #include <string>
 #include <string_view>
-
-#include "redlock/detail/export.h"
 
 namespace redlock::detail {
 
@@ -19,7 +15,7 @@ struct option_name {
   const char* field;
 
   // Returns the name in this program's spelling. It is empty if the program lacks the option.
-  [[nodiscard]] REDLOCK_API std::string text() const;
+  [[nodiscard]] std::string text() const;
 };
 
 // Makes the names of one struct's options, as in lock_option("ttl").
@@ -36,10 +32,10 @@ inline constexpr option_scope lock_option{"lock_options"};
 inline constexpr option_scope election_option{"election_options"};
 inline constexpr option_scope bare_option{nullptr};
 
-// Sets how all later messages of this process spell a field's name. Only the tool calls it, before
-// it creates a lock_manager.
-REDLOCK_API void spell_options_with(std::string (*spelling)(std::string_view field)) noexcept;
+// Sets how all later messages of this process spell a field's name. The tool and the Python
+// package call it, before they create a lock_manager.
+void spell_options_with(std::string (*spelling)(std::string_view field)) noexcept;
 
 }  // namespace redlock::detail
 
-#endif  // REDLOCK_DETAIL_OPTION_NAME_H
+#endif  // REDLOCK_LIB_CLIENT_OPTION_NAME_H

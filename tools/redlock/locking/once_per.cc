@@ -1,6 +1,6 @@
 // Probes the nodes, one probe at a time, until a quorum shows that it has the lease's key.
 
-#include "commands/once_per.h"
+#include "locking/once_per.h"
 
 #include <algorithm>
 #include <atomic>

@@ -1,19 +1,17 @@
-// tool_access: what the command-line tool needs of a lock_manager beyond its interface. It is not a
-// part of the library's interface.
+// tool_access: what the command-line tool needs of a lock_manager beyond its interface.
 
-#ifndef REDLOCK_DETAIL_TOOL_ACCESS_H
-#define REDLOCK_DETAIL_TOOL_ACCESS_H
+#ifndef REDLOCK_LIB_API_TOOL_ACCESS_H
+#define REDLOCK_LIB_API_TOOL_ACCESS_H
 
 #include <memory>
 #include <vector>
 
-#include "redlock/detail/export.h"
-#include "redlock/detail/node_votes.h"
+#include "client/node_votes.h"
 #include "redlock/lock_manager.h"
 
 namespace redlock::detail {
 
-struct REDLOCK_API tool_access {
+struct tool_access {
   // Starts a manager that sends only the commands of the ACL for monitoring. It does not verify
   // `durable=1` with CONFIG GET, so it must take no locks.
   [[nodiscard]] static std::unique_ptr<lock_manager> start_observer(options o);
@@ -24,4 +22,4 @@ struct REDLOCK_API tool_access {
 
 }  // namespace redlock::detail
 
-#endif  // REDLOCK_DETAIL_TOOL_ACCESS_H
+#endif  // REDLOCK_LIB_API_TOOL_ACCESS_H

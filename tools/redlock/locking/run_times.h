@@ -6,7 +6,7 @@
 #include <chrono>
 #include <optional>
 
-#include "arguments/request.h"
+#include "redlock/options.h"
 
 namespace redlock::tool {
 
@@ -16,8 +16,9 @@ struct given_times {
   std::optional<std::chrono::nanoseconds> stop_margin;
 };
 
-// Sets both in `r.lock`. REQUIRES: the rest of `r` is complete, including its nodes.
-void choose_times(run_request& r, const given_times& given);
+// Sets both in `lock`. REQUIRES: `o` is complete, including its nodes.
+void choose_times(lock_options& lock, const given_times& given, const options& o,
+                  std::chrono::nanoseconds once_per);
 
 }  // namespace redlock::tool
 

@@ -1,13 +1,13 @@
 // Spells the names of options in messages.
 
-#include "redlock/detail/option_name.h"
+#include "client/option_name.h"
 
 #include <atomic>
 
 namespace redlock::detail {
 namespace {
 
-// Null in every program except the command-line tool.
+// Null in every program except the command-line tool and the Python package.
 constinit std::atomic<std::string (*)(std::string_view)> own_spelling = nullptr;
 
 }  // namespace

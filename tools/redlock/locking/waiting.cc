@@ -1,6 +1,6 @@
 // An acquire ends with its outcome, or is cut short by a signal.
 
-#include "commands/waiting.h"
+#include "locking/waiting.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

@@ -1,8 +1,7 @@
-// node_votes: a server's status, and its share in each quorum. For the library and the command-line
-// tool; not a part of the library's interface.
+// node_votes: a server's status, and its share in each quorum.
 
-#ifndef REDLOCK_DETAIL_NODE_VOTES_H
-#define REDLOCK_DETAIL_NODE_VOTES_H
+#ifndef REDLOCK_LIB_CLIENT_NODE_VOTES_H
+#define REDLOCK_LIB_CLIENT_NODE_VOTES_H
 
 #include <cstddef>
 #include <cstdint>
@@ -44,28 +43,11 @@ struct node_votes : node_status {
   }
 };
 
-// What a report may add to the evidence about a node. It is empty if there is nothing to do.
-struct advice {
-  std::string text = {};
-  bool is_order = false;      // True if the evidence singles out the cause, and `text` removes it.
-  bool needs_doctor = false;  // True if `redlock doctor` may find out more.
-
-  [[nodiscard]] std::string words() const {
-    return needs_doctor ? text + (text.empty() ? "" : "; ") + "run `redlock doctor`" : text;
-  }
-  // The same, with the punctuation that joins them to the evidence.
-  [[nodiscard]] std::string suffix() const {
-    return words().empty() ? "" : (is_order ? ", so " : "; ") + words();
-  }
-  friend bool operator==(const advice&, const advice&) = default;
-};
 // True for the guards that a running server's loss of keys causes.
 [[nodiscard]] constexpr bool is_loss(no_vote_reason r) noexcept {
   return r == no_vote_reason::flushed || r == no_vote_reason::evicted;
 }
 
-[[nodiscard]] REDLOCK_API advice advice_for(const node_status& n);
-
 }  // namespace redlock::detail
 
-#endif  // REDLOCK_DETAIL_NODE_VOTES_H
+#endif  // REDLOCK_LIB_CLIENT_NODE_VOTES_H

@@ -1,4 +1,4 @@
-// redlock nodes --prometheus: reports the masters within a time limit, whatever state they are in.
+#include "diagnostics/probe.h"
 
 #include <cstdlib>
 #include <future>
@@ -6,7 +6,6 @@
 #include <mutex>
 #include <thread>
 
-#include "arguments/request.h"
 #include "diagnostics/each_node.h"
 #include "diagnostics/node_reports.h"
 #include "exit_code.h"

@@ -1,13 +1,11 @@
-// ttl_limits: what the TTL limits of a node list mean. For the library and the command-line tool;
-// not a part of the library's interface.
+// listed_limits: what the TTL limits of a node list mean, and how a URI writes them.
 
-#ifndef REDLOCK_DETAIL_TTL_LIMITS_H
-#define REDLOCK_DETAIL_TTL_LIMITS_H
+#ifndef REDLOCK_LIB_API_CONFIG_LISTED_LIMITS_H
+#define REDLOCK_LIB_API_CONFIG_LISTED_LIMITS_H
 
 #include <chrono>
 #include <string>
 
-#include "redlock/detail/export.h"
 #include "redlock/options.h"
 
 namespace redlock::detail {
@@ -27,9 +25,9 @@ namespace redlock::detail {
 
 // The longest TTL that a client with these options can use, and the one that its guards of a node
 // cover.
-[[nodiscard]] REDLOCK_API nanoseconds longest_ttl(const options& o) noexcept;
-[[nodiscard]] REDLOCK_API nanoseconds guarded_ttl(const options& o, const endpoint& e) noexcept;
+[[nodiscard]] nanoseconds longest_ttl(const options& o) noexcept;
+[[nodiscard]] nanoseconds guarded_ttl(const options& o, const endpoint& e) noexcept;
 
 }  // namespace redlock::detail
 
-#endif  // REDLOCK_DETAIL_TTL_LIMITS_H
+#endif  // REDLOCK_LIB_API_CONFIG_LISTED_LIMITS_H

@@ -1,13 +1,12 @@
-// When the certificates of a connection expire. For the library and the command-line tool; not a
-// part of the library's interface.
+// When the certificates of a connection expire.
 
-#ifndef REDLOCK_DETAIL_CERTIFICATE_DATES_H
-#define REDLOCK_DETAIL_CERTIFICATE_DATES_H
+#ifndef REDLOCK_LIB_PLATFORM_CERTIFICATE_DATES_H
+#define REDLOCK_LIB_PLATFORM_CERTIFICATE_DATES_H
 
 #include <chrono>
 #include <optional>
 
-namespace redlock::detail {
+namespace redlock::platform {
 
 // These count seconds, since the year 9999 would overflow a count of nanoseconds.
 struct certificate_dates {
@@ -21,6 +20,6 @@ struct tls_dates {
   std::optional<certificate_dates> client;  // empty without a client certificate
 };
 
-}  // namespace redlock::detail
+}  // namespace redlock::platform
 
-#endif  // REDLOCK_DETAIL_CERTIFICATE_DATES_H
+#endif  // REDLOCK_LIB_PLATFORM_CERTIFICATE_DATES_H
