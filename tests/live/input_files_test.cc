@@ -7,7 +7,7 @@
 #include <sstream>
 #include <string>
 
-#include "redlock/detail/node_connection.h"
+#include "api/node_connection.h"
 #include "support/authority.h"
 #include "support/live.h"
 

@@ -1,6 +1,6 @@
 // detail::node_connection: plain commands to one node, in whatever state that is.
 
-#include "redlock/detail/node_connection.h"
+#include "api/node_connection.h"
 
 #include <stdexcept>
 #include <string>
@@ -14,8 +14,8 @@ namespace redlock::live {
 namespace {
 
 using detail::node_connection;
-using detail::reply;
 using detail::words;
+using protocol::reply;
 
 options to(const endpoint& node) {
   options o;

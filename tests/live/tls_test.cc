@@ -11,7 +11,8 @@
 #include <string>
 #include <vector>
 
-#include "redlock/detail/node_votes.h"
+#include "api/messages/remedies.h"
+#include "client/node_votes.h"
 #include "support/authority.h"
 #include "support/fake_server.h"
 #include "support/live.h"
