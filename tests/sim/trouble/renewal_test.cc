@@ -1,5 +1,6 @@
 // How the automatic renewals of many leases share their script calls (N6).
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -11,6 +12,20 @@ namespace {
 class automatic_renewals : public ::testing::Test {
  protected:
   static constexpr ns interval = 10'000 * ms;
+
+  automatic_renewals() {
+    world_.nodes.servers().front().intercept = [this](testing::command_words words) {
+      if (words[0] == "EVALSHA") ++calls_;
+      return std::optional<testing::resp_value>();
+    };
+  }
+
+  // Returns the number of script calls in that time.
+  std::size_t calls_during(ns time) {
+    calls_ = 0;
+    world_.pass(time);
+    return calls_;
+  }
 
   // Takes the leases in 128 groups, evenly over one interval.
   void hold(std::size_t count) {
@@ -24,6 +39,7 @@ class automatic_renewals : public ::testing::Test {
     ASSERT_EQ(leases_.size(), count);
   }
 
+  std::size_t calls_ = 0;
   default_world world_{deployment_kind::standalone, 1, ms, 0, 1};
   lock_manager& locks_ = world_.add_client();
   std::vector<lease> leases_;
@@ -31,9 +47,7 @@ class automatic_renewals : public ::testing::Test {
 
 TEST_F(automatic_renewals, fill_their_batches) {
   hold(2'048);
-  const std::size_t calls = world_.script_calls;
-  world_.pass(interval);
-  EXPECT_LE(world_.script_calls - calls, 66U);
+  EXPECT_NEAR(static_cast<double>(calls_during(interval)), 64, 2);
 }
 
 // The first quarter of the leases has 16 steps, the second 32, and the rest 128.
@@ -41,9 +55,7 @@ TEST_F(automatic_renewals, come_in_more_bursts_once_the_batches_are_full) {
   hold(16'384);
   int bursts = 0;
   for (ns passed = 0; passed < interval; passed += interval / 256) {
-    const std::size_t calls = world_.script_calls;
-    world_.pass(interval / 256);
-    if (world_.script_calls > calls) ++bursts;
+    if (calls_during(interval / 256) > 0) ++bursts;
   }
   EXPECT_GE(bursts, 160);
 }
