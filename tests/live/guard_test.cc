@@ -136,6 +136,7 @@ TEST(a_server_that_is_only_declared_durable, is_found_out_by_info_where_config_i
   for (const char* part : {"have just started", "durable=1 is disregarded", "aof_enabled is 0"}) {
     EXPECT_TRUE(has_text(r.message(), part));
   }
+  EXPECT_FALSE(has_text(r.message(), "retry then")) << "a message gives one piece of advice";
 }
 
 TEST(a_promoted_replica, has_no_vote_although_it_is_durable) {

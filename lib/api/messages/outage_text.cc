@@ -69,14 +69,17 @@ std::string describe_guards(std::span<const node_answer> nodes, const votes& all
   std::string news;
   const bool covers_all_nodes = have_all_started && ends.size() >= all.nodes;
   advice remedy;
+  bool has_advice = false;
   for (answer_group& g : group_answers(nodes)) {
     if (g.kind != answer::guarded || (covers_all_nodes && !g.cause.has_remark)) continue;
     g.left = {};
     news += "; " + g.clause();
     if (is_loss(g.cause.no_vote)) remedy = advice_for(errc::no_quorum, g.kind, g.cause, g.text);
+    // The remark on a restarted node says what to do about durable=1.
+    has_advice |= g.cause.no_vote == no_vote_reason::restarted && g.cause.has_remark;
   }
   // A message gives one piece of advice.
-  if (!is_for_waiter && remedy.text.empty())
+  if (!is_for_waiter && !has_advice && remedy.text.empty())
     text += ", so retry then, or set " + lock_option("wait").text();
   text += news;
   // With remote servers, or a manager that has worked, this may be a real outage, in which the
