@@ -13,21 +13,27 @@ constexpr std::size_t holder_calls_max = std::size_t{4} * 3;
 
 class an_idle_waiter : public on_each_topology {
  protected:
+  const std::shared_ptr<real> granted_at_ = std::make_shared<real>(no_time);
+
+  // The callback may run while the world ends, which is after this class's members have gone.
+  auto noting_the_grant() {
+    return [at = granted_at_, &run = world_.run](const result<lease>& r) {
+      if (r) *at = run.now();
+    };
+  }
   void start(const lock_options& o = {}) {
     held_ = holder_.acquire(lock_keys[0], o);
     ASSERT_EQ(outcome_of(held_), "ok");
     lock_options waits = o;
     waits.wait = wait_forever;
-    standby_.acquire_async(lock_keys[0], waits).then([this](const result<lease>& r) {
-      if (r) granted_at_ = world_.run.now();
-    });
+    standby_.acquire_async(lock_keys[0], waits).then(noting_the_grant());
     // The waiter's pause between polls reaches its maximum after 16 s.
     world_.pass(20'000 * ms + world_.run.random.upto(2'000 * ms));
   }
   // Returns the time from `from` until the waiter, `standby_`, gets the lock.
   ns takeover_after(real from) {
     world_.pass(from + 5'000 * ms - world_.run.now());
-    return granted_at_ - from;
+    return *granted_at_ - from;
   }
   std::size_t calls_in_ten_seconds() {
     const std::size_t before = world_.script_calls;
@@ -46,7 +52,6 @@ class an_idle_waiter : public on_each_topology {
     return takeover_after(expiry);
   }
 
-  real granted_at_ = no_time;
   lock_manager& holder_ = world_.add_client();
   lock_manager& standby_ = world_.add_client();
   result<lease> held_ = errc::not_held;
@@ -111,10 +116,7 @@ class a_writer_behind_a_reader : public an_idle_waiter {
   void SetUp() override {
     held_ = holder_.acquire_shared(lock_keys[0]);
     ASSERT_EQ(outcome_of(held_), "ok");
-    standby_.acquire_async(lock_keys[0], {.wait = wait_forever})
-        .then([this](const result<lease>& r) {
-          if (r) granted_at_ = world_.run.now();
-        });
+    standby_.acquire_async(lock_keys[0], {.wait = wait_forever}).then(noting_the_grant());
     world_.pass(1'000 * ms + world_.run.random.upto(2'000 * ms));
   }
 };
