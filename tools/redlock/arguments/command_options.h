@@ -33,8 +33,8 @@ void add_resources(subcommand& app,
                        "Alternative to RESOURCE for names that start with a dash: --resource=NAME");
 
 enum class quorum_option : std::uint8_t { present, absent };
-// Whom to ask, and how to reach them, under headings of their own. Sets the tool's default timeouts
-// in `o`. The nodes themselves come from command_words::nodes().
+// Adds the options for nodes, TLS and Sentinels, under headings of their own. Sets the tool's
+// default timeouts in `o`. The nodes themselves come from command_words::nodes().
 void add_connection_options(subcommand& app, options& o,
                             quorum_option quorum = quorum_option::present);
 
