@@ -8,8 +8,9 @@ add_test(NAME packages_systems COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/systems_test.
 add_test(NAME packages_embed COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/embed_test.sh)
 add_test(NAME packages_parent COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/parent_test.sh cmake)
 add_test(NAME packages_line_ends COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/line_ends_test.sh)
+add_test(NAME packages_ccache COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/ccache_test.sh)
 get_property(tests DIRECTORY PROPERTY TESTS)
 set_tests_properties(${tests} PROPERTIES LABELS consumer TIMEOUT 300)
 set_tests_properties(packages_systems PROPERTIES ENVIRONMENT "CMAKE_GENERATOR=${CMAKE_GENERATOR}")
 set_tests_properties(packages_progress packages_dependencies packages_lookup packages_embed
-  packages_parent packages_line_ends PROPERTIES SKIP_RETURN_CODE 77)
+  packages_parent packages_line_ends packages_ccache PROPERTIES SKIP_RETURN_CODE 77)
