@@ -15,8 +15,9 @@ if(TARGET redlock_tool)
 endif()
 
 # For programs that have neither exceptions nor type information.
-add_executable(plain_api_test plain_test.cc)
-target_compile_options(plain_api_test PRIVATE -fno-exceptions -fno-rtti -fno-sanitize=vptr)
+add_executable(plain_api_test shared_ptr_vtable.cc plain_test.cc)  # in this order
+set_source_files_properties(plain_test.cc PROPERTIES
+  COMPILE_OPTIONS "-fno-exceptions;-fno-rtti;-fno-sanitize=vptr")
 target_link_libraries(plain_api_test PRIVATE redlock::redlock redlock_flags)
 add_dependencies(unit plain_api_test)
 add_test(NAME plain_api_test COMMAND plain_api_test)
