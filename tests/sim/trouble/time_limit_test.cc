@@ -412,17 +412,25 @@ TEST(lasting_overload, leaves_limited_acquires_half_of_their_grants) {
 }
 
 // With a fixed margin, a quarter of these attempts would be cut short.
-TEST(lasting_overload, wastes_few_attempts_although_the_rounds_vary) {
+// The replies are prompt for `calls_per_phase` calls, and then late by `lag` for as many.
+double share_of_attempts_granted(int calls_per_phase, ns lag) {
   default_world world(deployment_kind::standalone, 1, ms, 30 * us);
   lock_manager& locks = world.add_client(false, prompt({.batching = false}));
   for (int i = 0; i < 20'000; ++i) {
-    delay_replies(world, i / 600 % 2 == 0 ? 0 : 10 * ms);
+    delay_replies(world, i / calls_per_phase % 2 == 0 ? 0 : lag);
     locks.acquire_async(std::to_string(i) + "a", {.give_up_after = time_allowed}).then([](auto) {});
     world.pass(30 * us);
   }
   world.pass(1'000 * ms);
   const metrics all = locks.metrics();
-  EXPECT_GE(all.grants, all.attempts * 85 / 100);
+  return static_cast<double>(all.grants) / static_cast<double>(all.attempts);
+}
+
+// A single rhythm can pass by chance.
+TEST(lasting_overload, wastes_few_attempts_although_the_rounds_vary) {
+  EXPECT_GE(share_of_attempts_granted(600, 10 * ms), 0.85);
+  EXPECT_GE(share_of_attempts_granted(500, 8 * ms), 0.85);
+  EXPECT_GE(share_of_attempts_granted(500, 12 * ms), 0.85);
 }
 
 TEST(lasting_overload, leaves_limited_sets_half_of_their_grants) {
