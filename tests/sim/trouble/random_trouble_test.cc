@@ -2,6 +2,7 @@
 // faults stay within the limits in docs/guarantees.md, no lease may be lost. An acquire whose wait
 // outlasts the faults must succeed.
 
+#include <algorithm>
 #include <cstdlib>
 #include <string>
 
@@ -20,6 +21,7 @@ constexpr ns outage_max = 3'000 * ms;
 // The time in which a client must reconnect after an outage. It covers the back-off, hung_timeout
 // and a new connection's handshake, with a second to spare.
 constexpr ns reconnected_within = 4'000 * ms;
+constexpr ns hung_timeout = 1'000 * ms;
 
 constexpr real for_ever = 3'600'000 * ms;
 
@@ -55,22 +57,32 @@ struct troubled_world : default_world {
     if (random.of_1000(300)) machines[0].lookups_fail_until = for_ever;
   }
 
-  // Starts random faults on random servers, at random times until `end`.
-  void disturb_until(real end) {
+  // Starts random faults on random servers, at random times until `end`. Returns the time by which
+  // the client must have reconnected.
+  real disturb_until(real end) {
     chance& random = run.random;
+    real reconnected = end + reconnected_within;
     for (path& p : machines[0].paths) {
       if (random.of_1000(500)) p.to.refuses = end;
-      if (random.of_1000(300)) p.to.stopped = run.now() + random.upto(end - run.now());
+      const bool stalls = random.of_1000(300);
+      if (stalls) p.to.stopped = run.now() + random.upto(end - run.now());
       for (int i = 0; i < 2; ++i) {
         const bool is_silent = random.of_1000(300);
         if (random.of_1000(400)) continue;
-        run.at(run.now() + random.upto(end - run.now()), [this, &p, is_silent] {
+        const real cut = run.now() + random.upto(end - run.now());
+        if (is_silent && stalls && cut >= p.to.stopped) {
+          // After a late answer, twice that wait takes the place of hung_timeout (A8).
+          const ns patience = 2 * (p.to.stopped - run.now());
+          reconnected = std::max(reconnected, cut + reconnected_within - hung_timeout + patience);
+        }
+        run.at(cut, [this, &p, is_silent] {
           if (!is_silent) return p.sever_all();
           for (const auto& one : p.links) one->fall_silent(run.now() + 900'000 * ms);
         });
       }
     }
     if (random.of_1000(300)) machines[0].lookups_fail_until = end;
+    return reconnected;
   }
 };
 
@@ -98,12 +110,12 @@ std::string after_outages(std::uint64_t seed, ns outage) {
     world.pass(random.upto(4'000 * ms));
     const ns length = random.of_1000(500) ? outage : 1 + random.upto(outage - 1);
     const real end = world.run.now() + length;
-    world.disturb_until(end);
+    const real reconnected = world.disturb_until(end);
     world.pass(random.upto(length));
-    result<lease> other = locks.acquire(
-        lock_keys[1], {.wait = nanoseconds{end - world.run.now() + reconnected_within}});
+    result<lease> other =
+        locks.acquire(lock_keys[1], {.wait = nanoseconds{reconnected - world.run.now()}});
     if (!other) return "an acquire: " + outcome_of(other);
-    world.pass(end + 2 * reconnected_within - world.run.now());
+    world.pass(reconnected + reconnected_within - world.run.now());
     if (!held->held()) return state_of(*held);
     if (!other->held()) return "the second lease: " + state_of(*other);
   }
@@ -120,6 +132,11 @@ TEST(random_trouble, of_any_kind_loses_no_lease_and_fails_no_acquire_that_outlas
   for (std::uint64_t seed = 1; seed <= last_seed(); ++seed) {
     EXPECT_EQ(after_outages(seed, outage_max), "held") << seed;
   }
+}
+
+// In this world, a connection dies silently just after its server has stalled for 2.8 s.
+TEST(random_trouble, delays_an_acquire_by_no_more_than_the_patience) {
+  EXPECT_EQ(after_outages(400, outage_max), "held");
 }
 
 TEST(random_trouble, beyond_each_limit_does_lose_a_lease) {
