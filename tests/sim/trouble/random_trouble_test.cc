@@ -22,6 +22,8 @@ constexpr ns outage_max = 3'000 * ms;
 // and a new connection's handshake, with a second to spare.
 constexpr ns reconnected_within = 4'000 * ms;
 constexpr ns hung_timeout = 1'000 * ms;
+// The time in which the next health check is answered, which ends the patience (A8).
+constexpr ns checked_within = 1'200 * ms;
 
 constexpr real for_ever = 3'600'000 * ms;
 
@@ -64,16 +66,16 @@ struct troubled_world : default_world {
     real reconnected = end + reconnected_within;
     for (path& p : machines[0].paths) {
       if (random.of_1000(500)) p.to.refuses = end;
-      const bool stalls = random.of_1000(300);
-      if (stalls) p.to.stopped = run.now() + random.upto(end - run.now());
+      if (random.of_1000(300)) p.to.stopped = run.now() + random.upto(end - run.now());
+      const ns stall = p.to.stopped - run.now();
       for (int i = 0; i < 2; ++i) {
         const bool is_silent = random.of_1000(300);
         if (random.of_1000(400)) continue;
         const real cut = run.now() + random.upto(end - run.now());
-        if (is_silent && stalls && cut >= p.to.stopped) {
+        const bool follows_stall = cut >= p.to.stopped && cut < p.to.stopped + checked_within;
+        if (is_silent && stall > hung_timeout && follows_stall) {
           // After a late answer, twice that wait takes the place of hung_timeout (A8).
-          const ns patience = 2 * (p.to.stopped - run.now());
-          reconnected = std::max(reconnected, cut + reconnected_within - hung_timeout + patience);
+          reconnected = std::max(reconnected, cut + reconnected_within - hung_timeout + 2 * stall);
         }
         run.at(cut, [this, &p, is_silent] {
           if (!is_silent) return p.sever_all();

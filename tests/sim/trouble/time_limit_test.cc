@@ -411,7 +411,6 @@ TEST(lasting_overload, leaves_limited_acquires_half_of_their_grants) {
   EXPECT_GE(share_granted_under_overload({.wait = time_allowed, .fenced = true}, false), 0.5);
 }
 
-// With a fixed margin, a quarter of these attempts would be cut short.
 // The replies are prompt for `calls_per_phase` calls, and then late by `lag` for as many.
 double share_of_attempts_granted(int calls_per_phase, ns lag) {
   default_world world(deployment_kind::standalone, 1, ms, 30 * us);
@@ -426,7 +425,8 @@ double share_of_attempts_granted(int calls_per_phase, ns lag) {
   return static_cast<double>(all.grants) / static_cast<double>(all.attempts);
 }
 
-// A single rhythm can pass by chance.
+// With a fixed margin, up to a quarter of these attempts would be cut short. A single rhythm can
+// pass by chance.
 TEST(lasting_overload, wastes_few_attempts_although_the_rounds_vary) {
   EXPECT_GE(share_of_attempts_granted(600, 10 * ms), 0.85);
   EXPECT_GE(share_of_attempts_granted(500, 8 * ms), 0.85);
