@@ -380,14 +380,24 @@ class Random(InASandbox):
         self.fault("kill 3")
         first = self.begin("--for 5s")
         seed = re.fullmatch(r"redlock: (--seed \d+) .*\n", first.stderr.readline())[1]
-        second = self.begin(f"--for 5s {seed}")
         printed = first.communicate()[0]
+        second = self.begin(f"--for 5s {seed}")
         self.assertEqual((second.communicate(), first.returncode, second.returncode),
                          ((printed, ""), 0, 0), seed)
         self.expect_health(ports)
         self.assertRegex(printed, r"\A(redlock fault .*\n)+redlock fault heal\n\Z")
         for line in printed.splitlines():
             self.fault(line.removeprefix("redlock fault "))
+
+    def test_it_starts_by_healing_earlier_faults(self) -> None:
+        self.start("-n", "3")
+        ports = self.route("a") + self.route("b")
+        for earlier in ("kill 3", "pause 3"):
+            self.fault(earlier)
+            done = self.tool("fault random --seed 2905103913 --for 1s")
+            self.assertEqual((done.returncode, done.stdout, done.stderr),
+                             (0, "redlock fault flush 3\nredlock fault heal\n", ""))
+            self.expect_health(ports)
 
     def test_it_heals_after_a_signal_or_a_closed_pipe(self) -> None:
         self.start("-n", "3")

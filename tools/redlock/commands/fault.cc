@@ -133,7 +133,7 @@ class schedule_player {
   const std::chrono::steady_clock::time_point start_ = std::chrono::steady_clock::now();
   std::optional<int> signal_;
   event interrupted_;
-  bool has_faults_ = true;  // The user may have injected some before.
+  bool has_faults_ = false;
 };
 
 int run(const fault_request& r) {
@@ -142,6 +142,7 @@ int run(const fault_request& r) {
     return exit_code::ok;
   }
   const sandbox_shape shape = shape_of_sandbox();
+  inject_into_sandbox({.verb = fault_verb::heal});  // A dead or paused master cannot be flushed.
   schedule_player player;
   const std::uint64_t seed = r.seed ? *r.seed : std::random_device()();
   if (!r.seed) warn(fmt::format("--seed {} repeats this schedule", seed));
