@@ -19,6 +19,9 @@ compile() { "$compiler" -std=c++20 "${flags[@]}" -Wall -Wextra -Wpedantic -Werro
 
 compile -fsyntax-only tests/api/compile/accepted.cc
 read -ra libraries <<<"$(pkg-config --libs hiredis libuv openssl)"
+# Debian pairs the headers of libc++ 22 with the shared library of 19, which lacks symbols that they
+# call. Only its static library matches them.
+libraries+=(-static-libstdc++)
 for program in tests/consumer/take_lock/main.cc \
   docs/examples/{callback,cancel,coroutine,election,future,mutex,stop_token,with}.cc; do
   compile "$program" "$work/lib/libredlock.a" "${libraries[@]}" -pthread -o "$work/program"
