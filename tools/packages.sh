@@ -32,6 +32,7 @@
 #   firewall    runs tests/docs/firewall_test.py
 #   fuzz        builds the fuzz targets
 #   coverage    measures line coverage
+#   valgrind    counts instructions
 #   model       runs tests/model/run
 #   proof       runs tests/proof/run
 #   api-docs    builds the API reference
