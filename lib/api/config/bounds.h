@@ -9,7 +9,6 @@
 #include <string>
 #include <string_view>
 #include <utility>
-#include <variant>
 
 #include "client/option_name.h"
 #include "redlock/result.h"
@@ -31,16 +30,19 @@ inline std::string shown(std::chrono::nanoseconds t) {
 // What a message is about: an option, or an argument that is described in words.
 class subject {
  public:
-  subject(option_name option) noexcept : name_(option) {}  // NOLINT(google-explicit-constructor)
-  subject(const char* words) noexcept : name_(words) {}    // NOLINT(google-explicit-constructor)
+  // NOLINTNEXTLINE(google-explicit-constructor)
+  subject(option_name option) noexcept : name_(option), spell_(&option_name::text) {}
+  // NOLINTNEXTLINE(google-explicit-constructor)
+  subject(const char* words) noexcept : name_{nullptr, words} {}
 
   [[nodiscard]] std::string text() const {
-    const auto* const option = std::get_if<option_name>(&name_);
-    return option != nullptr ? option->text() : std::get<const char*>(name_);
+    return spell_ != nullptr ? (name_.*spell_)() : name_.field;
   }
 
  private:
-  std::variant<option_name, const char*> name_;
+  option_name name_;
+  // A pointer, so that only the callers with an option refer to this hidden function.
+  std::string (option_name::*spell_)() const = nullptr;
 };
 
 // An invalid_argument: "NAME must be ALLOWED, but is GIVEN".
