@@ -12,6 +12,9 @@
 
 #if __has_include(<fmt/format.h>)
 #define FMT_HEADER_ONLY
+#ifdef __clang__
+#define FMT_CONSTEVAL  // Clang 22 rejects the library's own format strings in version 10.
+#endif
 #include <fmt/ostream.h>
 
 #include "redlock/fmt.h"

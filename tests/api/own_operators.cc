@@ -31,6 +31,9 @@ struct std::formatter<T> : std::formatter<std::string_view> {
 
 #if __has_include(<fmt/format.h>)
 #define FMT_HEADER_ONLY
+#ifdef __clang__
+#define FMT_CONSTEVAL  // Clang 22 rejects the library's own format strings in version 10.
+#endif
 #include <fmt/format.h>
 template <>
 struct fmt::formatter<failure> : fmt::formatter<fmt::string_view> {

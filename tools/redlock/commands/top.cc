@@ -1,6 +1,5 @@
 // redlock top: scans the locks at intervals, and shows the most contended ones.
 
-#include <fmt/chrono.h>
 #include <fmt/format.h>
 #include <sys/ioctl.h>
 #include <unistd.h>
@@ -68,7 +67,9 @@ std::string summary(const lock_scan& all) {
   const std::time_t now = std::time(nullptr);
   std::tm local{};
   ::localtime_r(&now, &local);
-  return fmt::format("{:%H:%M:%S}  {} held, {} wait, on {} of {} nodes", local,
+  // Not by <fmt/chrono.h>, since clang 22 rejects that of Debian 13.
+  return fmt::format("{:02}:{:02}:{:02}  {} held, {} wait, on {} of {} nodes", local.tm_hour,
+                     local.tm_min, local.tm_sec,
                      std::ranges::count_if(all.locks, std::bind_front(&lock_scan::is_held, &all)),
                      waiting, all.counted, all.nodes);
 }
