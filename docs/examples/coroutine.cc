@@ -15,12 +15,16 @@ namespace {
 
 // A minimal task type. The library provides none, so use your own or your framework's.
 struct future_of_int {
+  std::coroutine_handle<> start;  // call it once
   std::future<int> value;
 
   struct promise_type {
     std::promise<int> promise;
-    future_of_int get_return_object() { return {promise.get_future()}; }
-    std::suspend_never initial_suspend() noexcept { return {}; }
+    future_of_int get_return_object() {
+      return {std::coroutine_handle<promise_type>::from_promise(*this), promise.get_future()};
+    }
+    // With g++ 16, a coroutine must not end on another thread before its call has returned.
+    std::suspend_always initial_suspend() noexcept { return {}; }
     std::suspend_never final_suspend() noexcept { return {}; }
     void return_value(int n) { promise.set_value(n); }
     void unhandled_exception() { promise.set_exception(std::current_exception()); }
@@ -49,5 +53,7 @@ future_of_int work(redlock::lock_manager& locks) {
 
 int main() {
   redlock::lock_manager locks(redlock::options::from_environment());
-  return work(locks).value.get();
+  future_of_int task = work(locks);
+  task.start();
+  return task.value.get();
 }

@@ -87,7 +87,7 @@ task await(operation<number_ptr> op, story& s) {
 TEST(CoAwait, SuspendsUntilTheOperationEnds) {
   library l;
   story s;
-  await(manual(l), s);
+  await(manual(l), s).start();
   EXPECT_EQ(l.how, delivery::executor);
   EXPECT_FALSE(s.seen.has_value());
   l.end(std::make_shared<int>(7));
@@ -100,18 +100,18 @@ TEST(CoAwait, SuspendsUntilTheOperationEnds) {
 TEST(CoAwait, GivesFailuresAsValues) {
   library l;
   story s;
-  await(manual(l), s);
+  await(manual(l), s).start();
   l.end(errc::held_by_other);
   EXPECT_EQ(s.seen.value().error().code(), errc::held_by_other);
 }
 
 TEST(CoAwait, MayBeResumedBeforeTheStartReturns) {
   story s;
-  await(operation<number_ptr>(std::make_unique<eager_start>()), s);
+  await(operation<number_ptr>(std::make_unique<eager_start>()), s).start();
   EXPECT_EQ(***s.seen, 7);
   std::optional<std::thread> other;
   story t;
-  await(operation<number_ptr>(std::make_unique<eager_start>(&other)), t);
+  await(operation<number_ptr>(std::make_unique<eager_start>(&other)), t).start();
   EXPECT_EQ(***t.seen, 7);
   EXPECT_EQ(s.gone + t.gone, 2);
 }
@@ -126,7 +126,7 @@ TEST(CoAwait, CanBeDoneAgainAndAgainInOneCoroutine) {
   library first;
   library second;
   int sum = 0;
-  await_in_turn(first, second, sum);
+  await_in_turn(first, second, sum).start();
   first.end(std::make_shared<int>(3));
   EXPECT_EQ(sum, 3);
   second.end(std::make_shared<int>(4));
@@ -149,7 +149,7 @@ TEST(CoAwait, LeavesTheStopTokenAndTextOfTemporaryOptionsAlone) {
   for (int i = 0; i < 3; ++i) {
     library l;
     story s;
-    await_with(l, stop, s);
+    await_with(l, stop, s).start();
     l.end(errc::cancelled);
     EXPECT_TRUE(s.seen.has_value());
   }
@@ -180,6 +180,7 @@ TEST(ACoroutine, DestroyedWhileItAwaitsAbandonsTheOperation) {
   library l;
   story s;
   task t = await(manual(l), s);
+  t.start();
   EXPECT_TRUE(l.abandoned.stop_possible());
   t.destroy();
   EXPECT_EQ(s.gone, 1);
@@ -194,6 +195,7 @@ TEST(ACoroutine, DestroyedBecauseItsOperationIsCancelledAtOnce) {
   library l;
   story s;
   task t = await(manual(l), s);
+  t.start();
   const std::stop_callback ends(l.abandoned, [&l] { l.end(errc::cancelled); });
   t.destroy();  // the library answers inside the request
   EXPECT_EQ(s.gone, 1);
@@ -206,6 +208,7 @@ TEST(ACoroutine, DestroyedWhileTheOperationEndsElsewhereIsNotResumed) {
     library l;
     story s;
     task t = await(manual(l), s);
+    t.start();
     const auto value = std::make_shared<int>(7);
     std::atomic<bool> destroyed = false;
     std::thread other([&] {
@@ -250,6 +253,7 @@ TEST(ACoroutine, MayDestroyItselfAfterItWasResumed) {
   int gone = 0;
   std::optional<task> self;
   self = destroy_itself(manual(l), self, gone);
+  self->start();
   l.end(std::make_shared<int>(7));
   EXPECT_EQ(gone, 1);
 }

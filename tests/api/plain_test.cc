@@ -46,7 +46,7 @@ int main() {
   called.get_future().wait();
 
   std::promise<void> awaited;
-  await(locks, awaited);
+  await(locks, awaited).start();
   awaited.get_future().wait();
 
   redlock::mutex m(locks, "r");

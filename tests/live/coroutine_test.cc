@@ -66,7 +66,7 @@ using a_coroutine = with_masters<3>;
 TEST_F(a_coroutine, acquires_renews_and_releases) {
   lock_manager locks(nodes.options());
   const auto s = std::make_shared<story>();
-  use_a_lock(locks, {}, s);
+  use_a_lock(locks, {}, s).start();
   EXPECT_TRUE(eventually([&] { return s->ended.load(); }));
   EXPECT_TRUE(nodes.become_empty());
 }
@@ -89,7 +89,7 @@ task block_everywhere(lock_manager& locks, std::atomic<bool>& done) {
 TEST_F(a_coroutine, goes_on_on_the_executor_and_may_block_there) {
   lock_manager locks(nodes.options());
   std::atomic<bool> done = false;
-  block_everywhere(locks, done);
+  block_everywhere(locks, done).start();
   EXPECT_TRUE(eventually([&] { return done.load(); }));
 }
 
@@ -104,7 +104,7 @@ task end_the_manager(std::unique_ptr<lock_manager>& locks, std::atomic<bool>& do
 TEST_F(a_coroutine, may_destroy_the_lock_manager) {
   auto locks = std::make_unique<lock_manager>(nodes.options());
   std::atomic<bool> done = false;
-  end_the_manager(locks, done);
+  end_the_manager(locks, done).start();
   EXPECT_TRUE(eventually([&] { return done.load(); }));
 }
 
@@ -119,7 +119,7 @@ TEST_F(a_coroutine, goes_on_with_cancelled_when_its_stop_is_requested) {
   lock_manager locks(nodes.options());
   std::stop_source stop;
   std::atomic<bool> done = false;
-  expect_failure(locks, stop.get_token(), errc::cancelled, done);
+  expect_failure(locks, stop.get_token(), errc::cancelled, done).start();
   EXPECT_TRUE(throughout(5ms, [&] { return !done; }));
   stop.request_stop();
   EXPECT_TRUE(eventually([&] { return done.load(); }));
@@ -129,7 +129,7 @@ TEST_F(a_coroutine, goes_on_with_shut_down_when_the_manager_ends) {
   for (std::size_t i = 0; i < 3; ++i) nodes.set(i, key_of("r"), "other", 600s);
   auto locks = std::make_unique<lock_manager>(nodes.options());
   std::atomic<bool> done = false;
-  expect_failure(*locks, {}, errc::shut_down, done);
+  expect_failure(*locks, {}, errc::shut_down, done).start();
   locks.reset();
   EXPECT_TRUE(done);
 }
@@ -143,6 +143,7 @@ TEST_F(a_coroutine_destroyed_while_it_awaits, leaves_no_key_at_whatever_moment) 
   for (int delay = 0; delay < 1500; delay += 10) {
     const auto s = std::make_shared<story>();
     task t = use_a_lock(locks, {.ttl = 60s, .wait = patience}, s);
+    t.start();
     spin_for(std::chrono::microseconds(delay));
     // On the executor, where the coroutine runs: there it is at its end, or it awaits.
     std::atomic<bool> done = false;
@@ -168,6 +169,7 @@ TEST_F(a_coroutine_destroyed_while_it_awaits, gives_back_a_lease_that_is_granted
     lease other = must(locks.acquire("r", {.ttl = 60s, .wait = patience}));
     const auto s = std::make_shared<story>();
     task t = use_a_lock(locks, {.ttl = 60s, .wait = patience}, s);
+    t.start();
     std::atomic<bool> done = false;
     other.release_async().then([&](const result<void>&) {
       // Meanwhile the executor is kept from resuming it, and the grant waits behind this.
@@ -192,6 +194,7 @@ TEST_F(a_coroutine_destroyed_while_it_awaits, stops_waiting_at_once) {
   for (int delay = 0; delay < 2000; delay += 100) {
     const auto s = std::make_shared<story>();
     task t = use_a_lock(locks, {.wait = wait_forever}, s);
+    t.start();
     spin_for(std::chrono::microseconds(delay));
     t.destroy();
     EXPECT_TRUE(s->gone);
@@ -209,6 +212,7 @@ TEST_F(a_coroutine_destroyed_while_it_awaits, does_no_harm_when_its_manager_ends
     ASSERT_TRUE(all_up(*locks));
     const auto s = std::make_shared<story>();
     task t = use_a_lock_while_it_lasts(*locks, {.ttl = 60s, .wait = patience}, s);
+    t.start();
     spin_for(std::chrono::microseconds(delay));
     std::atomic<bool> done = false;
     on_executor(*locks, [&] {

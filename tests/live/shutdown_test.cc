@@ -1,7 +1,6 @@
 // The user code that a shutdown wakes: where it runs, and whether the destructor waits for it.
 
 #include <atomic>
-#include <coroutine>
 #include <deque>
 #include <future>
 #include <memory>
@@ -10,6 +9,7 @@
 #include <thread>
 
 #include "support/live.h"
+#include "task.h"
 #include "user_loop.h"
 
 namespace redlock::live {
@@ -49,18 +49,8 @@ class step_log {
   std::set<int> threads_;
 };
 
-struct unawaited {
-  struct promise_type {
-    unawaited get_return_object() noexcept { return {}; }
-    std::suspend_never initial_suspend() noexcept { return {}; }
-    std::suspend_never final_suspend() noexcept { return {}; }
-    void return_void() noexcept {}
-    void unhandled_exception() noexcept { std::terminate(); }
-  };
-};
-
 // Takes one step at the stop signal, and one for each further call.
-unawaited wind_down(lease held, int calls, std::shared_ptr<step_log> log) {
+task wind_down(lease held, int calls, std::shared_ptr<step_log> log) {
   static_cast<void>(co_await held.stopped_async());
   log->note();
   for (int i = 0; i < calls; ++i) {
@@ -96,14 +86,14 @@ class a_shutdown : public with_masters<1> {
 
 TEST_F(a_shutdown, finishes_the_coroutines_that_it_wakes) {
   start(nodes.options());
-  for (int i = 0; i < 200; ++i) wind_down(take(i), 3, log_);
+  for (int i = 0; i < 200; ++i) wind_down(take(i), 3, log_).start();
   locks_.reset();
   expect_steps_on_one_thread(200 * 4);
 }
 
 TEST_F(a_shutdown, follows_a_chain_for_the_documented_number_of_steps) {
   start(nodes.options());
-  wind_down(take(0), documented_steps, log_);
+  wind_down(take(0), documented_steps, log_).start();
   locks_.reset();
   expect_steps_on_one_thread(1 + documented_steps);
 }
@@ -142,7 +132,7 @@ TEST_F(a_shutdown, keeps_a_coroutine_that_awaits_an_empty_lease_on_the_executor)
   const lease held = take(0);
   held.stopped_async().then([log = log_](const result<void>& /*unused*/) {
     log->note();
-    wind_down(lease(), 2, log);
+    wind_down(lease(), 2, log).start();
   });
   locks_.reset();
   expect_steps_on_one_thread(4);
@@ -153,7 +143,7 @@ TEST_F(a_shutdown, leaves_later_calls_to_one_thread_at_a_time) {
   std::deque<lease> leases;
   for (int i = 0; i < 200; ++i) leases.push_back(take(i));
   locks_.reset();
-  for (lease& held : leases) wind_down(std::move(held), 1, log_);
+  for (lease& held : leases) wind_down(std::move(held), 1, log_).start();
   EXPECT_TRUE(eventually([&] { return log_->steps() == 400; }));
   EXPECT_FALSE(log_->has_overlap());
 }
@@ -164,7 +154,7 @@ TEST_F(a_shutdown, keeps_a_late_coroutine_that_awaits_an_empty_lease_on_its_thre
   locks_.reset();
   held.stopped_async().then([log = log_](const result<void>& /*unused*/) {
     log->note();
-    wind_down(lease(), 2, log);
+    wind_down(lease(), 2, log).start();
   });
   EXPECT_TRUE(eventually([&] { return log_->steps() == 4; }));
   expect_steps_on_one_thread(4);
@@ -172,7 +162,7 @@ TEST_F(a_shutdown, keeps_a_late_coroutine_that_awaits_an_empty_lease_on_its_thre
 
 TEST(calls_on_empty_leases, share_one_thread_at_a_time) {
   const auto log = std::make_shared<step_log>();
-  for (int i = 0; i < 200; ++i) wind_down(lease(), 1, log);
+  for (int i = 0; i < 200; ++i) wind_down(lease(), 1, log).start();
   EXPECT_TRUE(eventually([&] { return log->steps() == 400; }));
   EXPECT_FALSE(log->has_overlap());
 }
@@ -196,7 +186,7 @@ class a_shutdown_on_the_users_loop : public a_shutdown {
 
 TEST_F(a_shutdown_on_the_users_loop, finishes_the_coroutines_there) {
   start(on_the_loop());
-  for (int i = 0; i < 50; ++i) wind_down(take_on_loop(i), 20, log_);
+  for (int i = 0; i < 50; ++i) wind_down(take_on_loop(i), 20, log_).start();
   locks_.reset();
   ASSERT_TRUE(loop_.run_out());
   log_->note();

@@ -97,7 +97,7 @@ task acquire_and_release(lock_manager& locks, bool& is_released) {
 TEST_F(cluster_calls, a_coroutine_resumes_in_advance) {
   block("r", 5s);
   bool is_released = false;
-  acquire_and_release(locks, is_released);
+  acquire_and_release(locks, is_released).start();
   nodes.advance(4s);
   EXPECT_FALSE(is_released);
   nodes.advance(2s);

@@ -3,29 +3,17 @@
 #ifndef REDLOCK_THREADS_CALLS_H
 #define REDLOCK_THREADS_CALLS_H
 
-#include <coroutine>
-#include <exception>
 #include <future>
 #include <memory>
 #include <optional>
 
+#include "task.h"
 #include "trial.h"
 
 namespace redlock::threads {
 
-// A coroutine that nobody waits for.
-struct detached_task {
-  struct promise_type {
-    detached_task get_return_object() noexcept { return {}; }
-    std::suspend_never initial_suspend() noexcept { return {}; }
-    std::suspend_never final_suspend() noexcept { return {}; }
-    void return_void() noexcept {}
-    void unhandled_exception() noexcept { std::terminate(); }
-  };
-};
-
 template <class T, class F>
-detached_task await_and_call(operation<T> op, F f) {
+task await_and_call(operation<T> op, F f) {
   f(co_await std::move(op));
 }
 
@@ -62,7 +50,7 @@ template <class T>
   };
   std::future<result<T>> later = state->promise.get_future();
   if (one_in(3)) {
-    await_and_call(std::move(op), std::move(callback));
+    await_and_call(std::move(op), std::move(callback)).start();
   } else {
     std::move(op).then(std::move(callback));
   }

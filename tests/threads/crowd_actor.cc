@@ -48,7 +48,7 @@ class crowd {
     // Some chains are longer than the shutdown follows them.
     const int steps = one_in(crowd_size * 2) ? documented_steps + 5 : below(5);
     if (one_in(2)) {
-      await_steps(held, steps);
+      await_steps(held, steps).start();
     } else {
       held.stopped_async().then(step_callback(held, 0, steps));
     }
@@ -78,7 +78,7 @@ class crowd {
       trial_.expect_to_precede_the_destructor("a chain of calls");
   }
 
-  detached_task await_steps(lease& held, int steps) {
+  task await_steps(lease& held, int steps) {
     for (int step = 0; step <= steps; ++step) {
       operation<void> call = step == 0 ? held.stopped_async() : next_call(held);
       static_cast<void>(co_await std::move(call));

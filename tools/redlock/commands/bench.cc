@@ -104,12 +104,16 @@ struct tally {
 
 // Runs on the executor of the lock_manager until it has to wait.
 struct worker {
+  std::coroutine_handle<> start;
   std::future<tally> pairs;
 
   struct promise_type {
     std::promise<tally> done;
-    worker get_return_object() { return {done.get_future()}; }
-    std::suspend_never initial_suspend() noexcept { return {}; }
+    worker get_return_object() {
+      return {std::coroutine_handle<promise_type>::from_promise(*this), done.get_future()};
+    }
+    // With g++ 16, a frame must not end on another thread before its call has returned.
+    std::suspend_always initial_suspend() noexcept { return {}; }
     std::suspend_never final_suspend() noexcept { return {}; }
     void return_value(tally t) { done.set_value(t); }
     void unhandled_exception() { done.set_exception(std::current_exception()); }
@@ -147,6 +151,7 @@ void measure_many(lock_manager& locks, const std::string& resource, const bench_
   const auto from = steady_clock::now();
   for (unsigned i = 0; i < r.at_once; ++i) {
     all.push_back(work(locks, fmt::format("{}/{}", resource, i), from + r.span));
+    all.back().start();
   }
   std::size_t pairs = 0;
   for (worker& one : all) {
