@@ -31,9 +31,10 @@ redlock_lease* acquire_short_lease(redlock_manager* manager, const std::string& 
   expect_ok(redlock_options_new(&o, nullptr));
   expect_ok(redlock_options_set_int(o, "ttl_ms", 40, nullptr));
   expect_ok(redlock_options_set_int(o, "renew_every_ms", 0, nullptr));
-  redlock_acquire(manager, resource.data(), resource.size(), o, nullptr, &held, nullptr);
+  const redlock_status status =
+      redlock_acquire(manager, resource.data(), resource.size(), o, nullptr, &held, nullptr);
   redlock_options_free(o);
-  return held;
+  return status == REDLOCK_OK ? held : nullptr;
 }
 
 void count_and_free(void* count, redlock_status /*status*/, const char* /*message*/,
