@@ -103,7 +103,7 @@ if(REDLOCK_SANITIZE)  # these need tens of thousands of script calls, or many ne
     */a_time_limit.blames_* */a_time_limit.does_not_* */a_time_limit.leaves_*
     */a_time_limit.of_any_* */a_time_limit.ends_the_wait_for_admission*)
   redlock_shards(trouble_test 4)
-  redlock_shards(trouble_test_slow 3)
+  redlock_shards(trouble_test_slow 5)
 endif()
 
 # The default stages of .ci/run use fixed seeds, so that the verdict depends only on the sources.

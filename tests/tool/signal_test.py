@@ -750,15 +750,16 @@ class StalledOutput(Case):
         process = self.spawn_into(self.full_pipe(), line)
         await_true(is_idle)
 
-        # ThreadSanitizer has one thread of its own, which blocks every signal.
+        # ThreadSanitizer starts the second thread, whose mask depends on its version.
         with open(f"/proc/{process.pid}/maps", "rb") as maps:
-            foreign = int(b"libtsan" in maps.read())
+            has_tsan = b"libtsan" in maps.read()
 
         def blocks_no_fault() -> bool:
             with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # a thread has ended
-                threads = map(int, os.listdir(f"/proc/{process.pid}/task"))
-                masks = [int(status_field(one, "SigBlk"), 16) for one in threads]
-                return sum(mask & faults != 0 for mask in masks) == foreign
+                threads = [int(one) for one in os.listdir(f"/proc/{process.pid}/task")]
+                if has_tsan:
+                    del threads[1]
+                return not any(int(status_field(one, "SigBlk"), 16) & faults for one in threads)
             return False
 
         await_true(blocks_no_fault)  # libc blocks everything while a thread starts
