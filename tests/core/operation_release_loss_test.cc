@@ -98,7 +98,7 @@ TEST_F(a_release_of_a_held_lease, allows_for_a_hand_over_by_a_silent_lead) {
   EXPECT_EQ(verdict(led), "released");
 }
 
-TEST_F(a_release_of_a_held_lease, allows_for_a_hand_over_by_a_lead_that_never_had_the_key) {
+TEST_F(a_release_of_a_held_lease, expects_no_hand_over_by_a_lead_that_never_had_the_key) {
   led.acquire();
   led.answer(1, answer::refused);
   led.answer(0, answer::yes);
@@ -107,7 +107,8 @@ TEST_F(a_release_of_a_held_lease, allows_for_a_hand_over_by_a_lead_that_never_ha
   led.release();
   led.answer_waiting(1, answer::foreign, 1);
   led.answer(0, answer::foreign);
-  EXPECT_EQ(verdict(led), "released");
+  led.answer(2, answer::yes);
+  EXPECT_EQ(verdict(led), "lost");
 }
 
 TEST_F(a_release_of_a_held_lease, takes_no_evidence_from_a_second_copy) {

@@ -1,7 +1,9 @@
 // A release fails if the keys of its short hold were deleted, on real servers (R7).
 
 #include "redlock/election.h"
+#include "support/fair_queue.h"
 #include "support/live.h"
+#include "support/paths.h"
 
 namespace redlock::live {
 namespace {
@@ -36,6 +38,32 @@ TEST(a_release_after_a_deletion, succeeds_if_only_a_minority_lacks_the_key) {
   lease held = must(locks.acquire("r", {.ttl = 60s}));
   delete_key(nodes, "r", 2);
   EXPECT_TRUE(succeeded(held.release()));
+}
+
+TEST(a_release_after_a_deletion, succeeds_if_only_the_lead_lacks_the_key_and_wakes_a_waiter) {
+  for (lock_options type : {lock_options{}, {.fenced = true}, {.owner = "a"}, {.permits = 1}}) {
+    masters nodes(3);
+    paths route(nodes);
+    connected_manager locks(route.options());
+    type.ttl = 60s;
+    lease held = must(locks.acquire("r", type));
+    ASSERT_TRUE(eventually([&] { return held.nodes_held() == 3; }));
+    crowd waiters(nodes);
+    lock_options waits = asks_when_told;
+    waits.permits = type.permits;
+    ASSERT_TRUE(waiters.join(nodes.options(), waits));
+    const std::size_t lead = lead_of(nodes);
+    nodes.del(lead, key_of("r"));
+
+    // The waiter's attempt reaches the other nodes before the release does.
+    for (const std::size_t i : {1U, 2U}) route[(lead + i) % 3].hold(direction::requests);
+    const std::size_t joins = nodes[lead].calls("lpush");
+    pending<void> released(held.release_async());
+    ASSERT_TRUE(
+        eventually([&] { return waiters[0].ended() || nodes[lead].calls("lpush") > joins; }));
+    for (proxy& path : route) path.pass(direction::requests);
+    EXPECT_TRUE(succeeded(released.take()));
+  }
 }
 
 TEST(a_release_after_a_deletion, names_the_resource_of_a_set) {

@@ -143,6 +143,28 @@ TEST_P(scripts_that_hand_over, wake_a_waiter_past_another_key_only_on_request) {
   }
 }
 
+TEST_P(scripts_that_hand_over, hand_over_only_a_token_that_they_delete) {  // R7
+  const protocol::script_call call{.what = script::release,
+                                   .queueing = queueing::wake_and_reserve,
+                                   .options = {.ignores_stale_key = true}};
+  const auto token_handed_to_a_waiter = [&] {
+    woken.clear();
+    join(another('c'));
+    now += 200ms;
+    run(holder, call);
+    EXPECT_EQ(woken, "c");
+    send({"DEL", "lock"});
+    return offered_token;
+  };
+  hold({holder});
+  const std::string token = token_handed_to_a_waiter();
+  EXPECT_NE(token_handed_to_a_waiter(), token) << "a missing key";
+  for (const script_client& other : {bob, another('b')}) {
+    hold({other});
+    EXPECT_NE(token_handed_to_a_waiter(), token) << "another key";
+  }
+}
+
 TEST_P(scripts_that_hand_over, wake_no_waiter_past_a_new_key) {  // W3, W13
   for (const script_client& other : {bob, another('b')}) {
     woken.clear();

@@ -84,6 +84,7 @@ struct scripts : ::testing::Test, memory_node::peer {
     const std::string message = protocol::parsed(bytes).strings().at(2);
     if (const auto wakeup = protocol::read_wakeup(message)) {
       (wakeup->is_prompt ? prompted : woken) += wakeup->base.front();
+      offered_token = wakeup->handed;
       offered_slot = wakeup->free_permit;
       is_other_mode_next = wakeup->is_other_mode_next;
     }
@@ -96,6 +97,7 @@ struct scripts : ::testing::Test, memory_node::peer {
   std::optional<protocol::parsed> last;
   std::string woken;  // the clients' names, in order
   std::string prompted;
+  std::string offered_token;  // the token in the latest wake-up
   int offered_slot = 0;
   bool is_other_mode_next = false;
 };

@@ -34,7 +34,7 @@ struct lock_context {
   attempt_id attempt = 0;  // The number of the latest attempt.
   permit_id permit = 0;    // The permit that the latest attempt asks for; 0 for other locks.
   lock_state state = lock_state::idle;
-  // The node on which the release has woken a waiter, or may have. Only the lead wakes one (W2).
+  // The node on which the release has handed its token to a waiter, or may have (W2, R7).
   std::optional<node_id> waker = {};
   errc error = errc::not_held;  // The reason for the latest failure.
 

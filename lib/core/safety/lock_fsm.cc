@@ -322,9 +322,8 @@ bool lock_fsm::wants(const command& c, time_point now) const noexcept {
 
 void lock_fsm::on_written(const command& c, time_point now) noexcept {
   if (round_.kind() == round_kind::release && c.what == verb::release &&
-      c.attempt == context_.attempt &&
-      (c.queue == queueing::wake_and_reserve || c.queue == queueing::wake_only)) {
-    round_.on_waker(c.node, lease_.confirmed_nodes().contains(c.node));
+      c.attempt == context_.attempt && c.queue == queueing::wake_and_reserve) {
+    context_.waker = c.node;
   }
   if (c.what >= verb::release) return;
   if (c.what == verb::refill && !c.options.extends_only) lease_.keys().kept.erase(c.node);

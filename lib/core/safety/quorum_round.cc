@@ -194,7 +194,7 @@ void quorum_round::on_release_reply(const reply& r, bool is_valid) noexcept {
   cast(n, r.answer, vote_of_release);
   const vote said = vote_of(r.answer);
   if (!is_first || said == vote::fault) return;
-  if (context_.waker == n && r.waiting == 0) context_.waker.reset();
+  if (context_.waker == n && (said == vote::no || r.waiting == 0)) context_.waker.reset();
   if (said == vote::no && is_valid) without_key_.insert(n);
 }
 
@@ -204,9 +204,7 @@ bool quorum_round::release_shows_loss(node_set unanswered) const noexcept {
   const node_set lacking = (without_key_ | unanswered) - guarded_nodes(round_kind::adopt);
   if (!context_.blocks_quorum(lacking)) return false;
   // A woken waiter can take the key over on the other nodes, before the release gets there (T2).
-  // That explains every missing key, unless the node that woke it had lost the key itself.
-  const std::optional<node_id> waker = context_.waker;
-  return !waker || unanswered.contains(*waker) || (waker_had_key_ && lacking.contains(*waker));
+  return !context_.waker || unanswered.contains(*context_.waker);
 }
 
 // Returns the nodes whose replies to a release could prove a loss. A node whose connection has
@@ -217,8 +215,7 @@ node_set quorum_round::may_prove_release_lost() const noexcept {
 }
 
 node_set quorum_round::lost_before_release() const noexcept {
-  if (!release_shows_loss({})) return {};
-  return context_.waker ? node_set{*context_.waker} : without_key_;
+  return release_shows_loss({}) ? without_key_ : node_set{};
 }
 
 // If a node replies that it lacks the key, record that even if the reply belongs to an earlier

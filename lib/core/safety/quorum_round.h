@@ -121,11 +121,6 @@ class quorum_round {
   // Checks the hint of a fenced attempt that has its quorum. `servers_time` is the servers' time at
   // `now`, in microseconds (F1).
   void check_hint(std::uint64_t servers_time, time_point now) noexcept;
-  // A release that may wake a waiter has been written to node n, which had the key or not (R7).
-  void on_waker(node_id n, bool had_key) noexcept {
-    context_.waker = n;
-    waker_had_key_ = had_key;
-  }
   // `is_valid`: the lease's validity has not passed yet, so its keys cannot have expired.
   void on_release_reply(const reply& r, bool is_valid) noexcept;
   // Notes whether the node has the key, from its reply to a renewal of any round.
@@ -234,7 +229,6 @@ class quorum_round {
   bool is_late_ : 1 = false;
   bool is_raising_ : 1 = false;  // True until a quorum has accepted the fence of raise_fence().
   bool may_await_reconnects_ : 1 = false;  // See round_patience.
-  bool waker_had_key_ : 1 = false;         // See on_waker().
   round_id id_ = 0;
   round_id last_id_ = 0;  // The last ID given to a round or to a series of refills.
   node_set unasked_;  // The nodes that get the request once they have answered an earlier command.

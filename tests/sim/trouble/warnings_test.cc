@@ -125,7 +125,7 @@ TEST_P(a_warning, follows_lost_keys_although_the_release_wakes_a_waiter) {
   auto waiter = other.acquire_async(lock_keys[0], {.wait = 5s}).future();
   world_.pass(200 * ms);
   lose_all_keys_of(std::move(held));
-  EXPECT_EQ(texts(locks, "lost_keys").size(), 1U);
+  EXPECT_EQ(texts(locks, "lost_keys").size(), votes());
   ASSERT_EQ(waiter.wait_for(0s), std::future_status::ready);
   EXPECT_EQ(outcome_of(waiter.get()), "ok");
 }

@@ -45,6 +45,7 @@ local function has_stale_holders(lock, request, released)
 end
 
 local function wake_after_hash_release(lock, request, released)
+  if not released then withhold_token(request) end
   withdraw_reservations(lock, base_of(request.token))
   if has_stale_holders(lock, request, released) then return hand_over_string(request, false) end
   local waiting = hand_over_hash(lock, request, slot_of(released))

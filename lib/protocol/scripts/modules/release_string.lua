@@ -50,6 +50,12 @@ local function wake_after_string_release(request, other, waiting)
   return is_ok and count or 0
 end
 
+-- A node that lacks the token hands over its attempt 0, which no key carries. The node's reply then
+-- tells the releaser that no waiter has taken its other keys over (R7).
+local function withhold_token(request)
+  request.handed = string.gsub(request.handed, '%.%d+@', '.0@', 1)
+end
+
 -- `waiting` is the length of the queue. Returns the script's reply.
 local function release_string(request, value, waiting)
   local is_ours = value and (is_released_by(value, request.token) or value == '~' .. request.token)
@@ -57,6 +63,7 @@ local function release_string(request, value, waiting)
   if has_option(request, PROMPTS_WAITER) then
     if is_ours and waiting > 0 then pcall(prompt_first, request) end
   elseif request.elapsed ~= '' then
+    if not is_ours then withhold_token(request) end
     waiting = wake_after_string_release(request, not is_ours and value, waiting)
   elseif is_ours and request.handed ~= '' then
     redis.call('SET', request.key, '~' .. request.token, 'PX', request.window)
