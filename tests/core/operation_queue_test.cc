@@ -430,6 +430,17 @@ TEST(ARelease, FreesTheKeysForAllOnceInAWhile) {  // W11
   EXPECT_EQ(queue_of(c, verb::release, 1), queueing::wake_only);
 }
 
+TEST(a_release_that_only_wakes, reports_a_loss_since_it_hands_no_token_over) {  // R7
+  for (const auto& [streak, is_lost] : {std::pair(2s, true), {0s, false}}) {
+    conversation c = one_who_was_called(streak);
+    c.release();
+    c.answer_waiting(1, answer::yes, 1);
+    c.answer(0, answer::foreign);
+    c.answer(2, answer::foreign);
+    EXPECT_EQ(c.op().error() == errc::lost, is_lost) << streak.count();
+  }
+}
+
 TEST(ARelease, ThatIsSentAgainCallsNobody) {
   conversation c = one_who_was_called();
   c.release();
