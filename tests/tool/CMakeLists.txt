@@ -33,7 +33,6 @@ if(REDLOCK_TLS)
 endif()
 redlock_tests(tool_tests SUBJECTS ${subjects} PREFIX tool LINK live_fixture redlock_internals
   LABEL live)
-target_compile_definitions(tool_tests PRIVATE REDLOCK_TOOL="$<TARGET_FILE:redlock_tool>")
 redlock_compile_in_large_units(diagnosis_test tool_tests)
 
 add_test(NAME tool_harness COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/harness_test.sh /bin/true)

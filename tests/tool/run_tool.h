@@ -9,11 +9,12 @@
 #include <string>
 #include <vector>
 
+#include "support/locations.h"
 #include "support/process.h"
 
 namespace redlock::live {
 
-inline constexpr const char* tool_program = REDLOCK_TOOL;
+inline const std::string tool_program = program_path("redlock");
 
 using strings = std::vector<std::string>;
 

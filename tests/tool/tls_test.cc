@@ -8,6 +8,7 @@
 
 #include "support/authority.h"
 #include "support/eventually.h"
+#include "support/locations.h"
 #include "support/process.h"
 #include "support/redis_server.h"
 
@@ -27,8 +28,8 @@ TEST(the_tool, needs_each_of_its_options_for_tls) {
   // A machine that is busy may need several tries: one gives up after a second.
   const auto ends = [&](int code, const std::string& resource,
                         const std::vector<std::string>& with) {
-    std::vector<std::string> words{REDLOCK_TOOL, "acquire", "--no-restart-guard", "--node",
-                                   server.tls_uri()};
+    std::vector<std::string> words{program_path("redlock"), "acquire", "--no-restart-guard",
+                                   "--node", server.tls_uri()};
     words.insert(words.end(), with.begin(), with.end());
     words.push_back(resource);
     return eventually([&] { return process(words).wait() == code; });
