@@ -48,6 +48,8 @@ class open_file {
     std::string text;
     std::array<char, 16384> buffer{};
     while (text.size() <= file_bytes_max) {
+      // A pipe delivers its text once, so its other readers must wait for this one.
+      // NOLINTNEXTLINE(clang-analyzer-unix.BlockInCriticalSection)
       const ssize_t count = ::read(fd_, buffer.data(), buffer.size());
       if (count == 0) return text;
       if (count > 0) {
