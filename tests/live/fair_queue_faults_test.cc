@@ -9,7 +9,6 @@
 
 #include "support/actor.h"
 #include "support/fair_queue.h"
-#include "support/paths.h"
 
 namespace redlock::live {
 namespace {
@@ -36,62 +35,6 @@ class two_who_wait : public testing::Test {
   crowd all_ = crowd(nodes_);
   std::size_t lead_ = 0;
 };
-
-// A manager that knows of no waiter yet.
-class a_new_manager : public testing::Test {
- protected:
-  void SetUp() override {
-    ASSERT_NO_FATAL_FAILURE(find_lead());
-    ASSERT_TRUE(nodes_.become_empty());
-    ASSERT_TRUE(all_up(locks_));
-  }
-
-  // Once the manager has read all replies, its next acquire must queue before it makes an attempt.
-  void expect_it_to_queue() {
-    const result<lease> later = locks_.acquire("s");
-    ASSERT_TRUE(succeeded(later));
-    ASSERT_TRUE(eventually([&] { return later->nodes_held() == 3; }));
-    const std::size_t joins = nodes_[lead_].calls("rpush");
-    EXPECT_TRUE(succeeded(locks_.acquire("r", {.wait = 20s})));
-    EXPECT_GT(nodes_[lead_].calls("rpush"), joins);
-  }
-
-  masters nodes_ = masters(3);
-  paths route_ = paths(nodes_);
-  lock_manager locks_ = lock_manager(route_.options());
-  std::size_t lead_ = 0;
-  const std::string waiter_ = std::string(32, 'a');
-
- private:
-  void find_lead() {
-    lock_manager holder(nodes_.options());
-    ASSERT_TRUE(all_up(holder));
-    const result<lease> held = holder.acquire("r");
-    crowd one(nodes_);
-    ASSERT_TRUE(one.join());
-    lead_ = lead_of(nodes_);
-  }
-};
-
-TEST_F(a_new_manager, learns_of_a_waiter_from_its_rollback) {  // W2, W13
-  nodes_[lead_].command({"RPUSH", queue_key, waiter_ + " 0"});
-  for (const std::size_t i : {1U, 2U}) nodes_.set((lead_ + i) % 3, key_of("r"), "other", 60s);
-  ASSERT_TRUE(failed_with(errc::held_by_other, locks_.acquire("r", {.max_attempts = 1})));
-  for (const std::size_t i : {1U, 2U}) nodes_.del((lead_ + i) % 3, key_of("r"));
-  expect_it_to_queue();
-}
-
-TEST_F(a_new_manager, learns_of_a_waiter_from_a_refusal_after_its_release) {  // W2, W13
-  nodes_.set(lead_, key_of("r"), "~" + waiter_ + ".1@other", 60s);
-  route_[lead_].hold(direction::replies);
-  const std::size_t sets = nodes_[lead_].calls("set");
-  lease held = must(locks_.acquire("r"));
-  ASSERT_TRUE(eventually([&] { return nodes_[lead_].calls("set") > sets; }));
-  nodes_.del(lead_, key_of("r"));  // so that the reply to the release reports no waiter
-  ASSERT_TRUE(succeeded(held.release()));
-  route_[lead_].pass(direction::replies);
-  expect_it_to_queue();
-}
 
 TEST_F(two_who_wait, are_served_although_their_queue_is_deleted) {
   nodes_.del(lead_, queue_key);

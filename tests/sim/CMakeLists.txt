@@ -89,10 +89,10 @@ redlock_test(scripted_test
 redlock_test(trouble_test
   SOURCES trouble/contention_test.cc trouble/fairness_test.cc trouble/fleet_test.cc
     trouble/hot_lock.cc trouble/hot_lock_test.cc trouble/hung_connection_test.cc
-    trouble/idle_waiter_test.cc trouble/inspection_test.cc trouble/random_trouble_test.cc
-    trouble/reconnect_test.cc trouble/renewal_test.cc trouble/retention_test.cc
-    trouble/slow_route_test.cc trouble/split_vote_test.cc trouble/time_limit_test.cc
-    trouble/warnings_test.cc
+    trouble/idle_waiter_test.cc trouble/inspection_test.cc trouble/known_waiters_test.cc
+    trouble/random_trouble_test.cc trouble/reconnect_test.cc trouble/renewal_test.cc
+    trouble/retention_test.cc trouble/slow_route_test.cc trouble/split_vote_test.cc
+    trouble/time_limit_test.cc trouble/warnings_test.cc
   LINK sim_world LABEL sim)
 redlock_compile_in_large_units(sim_test trouble_test)
 if(REDLOCK_SANITIZE)  # these need tens of thousands of script calls, or many new clients

@@ -34,7 +34,10 @@ class default_world {
                          ns script_time = 0, std::size_t masters = 3)
       : run{profile_of(kind, script_time, masters), seed, chance(seed), seen_, history(nullptr)},
         latency_(latency) {
-    nodes.add_servers([this](const server&, const script_run&) { ++script_calls; });
+    nodes.add_servers([this](const server& s, const script_run& script) {
+      ++script_calls;
+      if (on_script) on_script(s, script);
+    });
   }
   default_world(const default_world&) = delete;
   default_world& operator=(const default_world&) = delete;
@@ -112,6 +115,7 @@ class default_world {
   std::deque<machine> machines;
   std::function<void(std::vector<endpoint>&)> edit_nodes;  // Changes each new client's node list.
   std::size_t script_calls = 0;  // The number of lock scripts that all servers together have run.
+  server::script_observer on_script;
 
  private:
   const ns latency_;
