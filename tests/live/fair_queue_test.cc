@@ -215,13 +215,16 @@ TEST_P(a_waiter_that_is_cancelled, leaves_no_place_behind) {
   lease held = must(holder.acquire("r"));
   crowd all(nodes_);
   ASSERT_TRUE(all.join(options_, cancelled_));
+  const std::string first = places(nodes_).at(0);
   ASSERT_TRUE(all.join(options_));
-  const std::vector<std::string> both = places(nodes_);
-  ASSERT_EQ(both.size(), 2U);
+  // After a stall, the second waiter may choose another lead (W18), so the order says nothing.
+  std::vector<std::string> second = places(nodes_);
+  std::erase(second, first);
+  ASSERT_EQ(second.size(), 1U);
   stop_.request_stop();
   EXPECT_TRUE(failed_with(errc::cancelled, all[0].take()));
   EXPECT_TRUE(eventually([&] { return places(nodes_).size() == 1; }));
-  EXPECT_EQ(places(nodes_), std::vector<std::string>{both[1]});
+  EXPECT_EQ(places(nodes_), second);
   ASSERT_TRUE(succeeded(held.release()));
   EXPECT_TRUE(succeeded(all[1].take()));
   EXPECT_TRUE(nodes_.become_empty());
