@@ -140,7 +140,7 @@ TEST_F(two_clients, of_whom_one_releases_to_the_other_and_stands_behind_it_next)
 
 // With its turn it is told the token, and takes the lock where the release has yet to arrive.
 TEST(a_waiter, that_is_told_need_not_wait_for_the_release_on_nodes_other_than_the_lead) {
-  masters nodes(2);  // Of three, a client could take the lead for far after a stall (W18).
+  masters nodes(2);  // With three nodes, a brief stall could change the lead (W18).
   paths ways(nodes);
   connected_manager holder(ways.options());
   lease held = must(holder.acquire("r", {.ttl = 60s, .renewal = renewal::manual()}));
