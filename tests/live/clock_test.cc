@@ -1,8 +1,15 @@
 // Which of the machine's clocks decides about a lease, and what becomes of it when others step.
 
+#include <functional>
+#include <optional>
+#include <string>
+#include <thread>
+#include <vector>
+
 #include "clocks.h"
 #include "support/live.h"
 #include "support/locations.h"
+#include "user_loop.h"
 
 namespace redlock::live {
 namespace {
@@ -105,6 +112,60 @@ TEST(a_renewal, that_was_answered_during_a_suspend_does_not_bring_the_lease_back
   EXPECT_FALSE(held.held());
   EXPECT_TRUE(eventually([&] { return signal.count() == 1; }));
 }
+
+class a_suspend_before_the_write_of_a_renewal : public testing::TestWithParam<std::string> {};
+
+// The loop ends an overdue acquire after it has read the time, and before it writes. The executor
+// of that acquire's completion suspends the machine, and looks at the lease as any thread could.
+TEST_P(a_suspend_before_the_write_of_a_renewal, does_not_hide_why_the_one_before_has_failed) {
+  masters nodes(3);
+  user_loop loop;
+  std::optional<shifted_clock> resumed;
+  std::function<void()> at_a_completion = [] {};
+  std::vector<std::function<void()>> completions;
+  options o = nodes.options();
+  o.loop = loop.get();
+  o.executor = [&](std::function<void()> f) {
+    std::exchange(at_a_completion, [] {})();
+    completions.push_back(std::move(f));
+  };
+  const auto end_of = [&]<class T>(operation<T> op) {
+    pending<T> asked(std::move(op));
+    EXPECT_TRUE(loop.run_until([&] {
+      for (const auto& f : std::exchange(completions, {})) f();
+      return asked.ended();
+    }));
+    return asked.take();
+  };
+  lock_manager locks(std::move(o));
+  lock_options how = expiring(60s);
+  if (GetParam() == "owner") how.owner = "me";
+  const std::vector<std::string> set = {"r", "s"};
+  lease held = must(
+      end_of(GetParam() == "set" ? locks.acquire_async(set, how) : locks.acquire_async("r", how)));
+  for (redis_server& node : nodes) node.require({"ACL", "SETUSER", "default", "-@scripting"});
+  const result<void> denied = end_of(held.renew_async());
+  ASSERT_FALSE(denied);
+  ASSERT_TRUE(has_text(denied.error().message(), "NOPERM"));
+
+  locks.acquire_async("r", {.wait = patience, .give_up_after = 200ms})
+      .then([](const result<lease>& /*refused*/) {});
+  uv_run(loop.get(), UV_RUN_NOWAIT);
+  std::this_thread::sleep_for(200ms);
+  at_a_completion = [&] {
+    resumed.emplace(CLOCK_BOOTTIME, 1h);
+    EXPECT_FALSE(held.held());
+  };
+  EXPECT_FALSE(end_of(held.renew_async()));
+  EXPECT_TRUE(has_text(held.why().value().message(), "NOPERM")) << "before the loss is reported";
+  ASSERT_TRUE(loop.run_until([&] { return locks.metrics().ran_out == 1; }));
+  EXPECT_TRUE(has_text(held.why().value().message(), "NOPERM"));
+  static_cast<void>(end_of(locks.close()));
+}
+
+INSTANTIATE_TEST_SUITE_P(of_a, a_suspend_before_the_write_of_a_renewal,
+                         testing::Values("plain", "owner", "set"),
+                         [](const auto& kind) { return kind.param; });
 
 }  // namespace
 }  // namespace redlock::live

@@ -1,5 +1,7 @@
 #include "api/lease/lease_state.h"
 
+#include <algorithm>
+
 #include "api/config/bounds.h"
 #include "api/config/settings.h"
 #include "api/messages/printable.h"
@@ -50,6 +52,15 @@ failure restated(const failure& why, errc code, std::string explanation) {
   return failure(code, why.votes(), {why.nodes().begin(), why.nodes().end()},
                  std::move(explanation))
       .about(why.resource());
+}
+
+// True if a round has ended before enough nodes were asked, or had answered, to rule out a quorum.
+// The failure of an earlier round then says more. A lease's expiry can cut a round short even
+// before the loop notices that expiry, since the holder's thread may see it first (C4).
+bool was_cut_short(const failure& round) noexcept {
+  const votes all = round.votes();
+  const auto unsent = std::ranges::count(round.nodes(), answer::unsent, &node_answer::answer);
+  return all.refused + all.faults - unsent <= all.nodes - all.quorum;
 }
 
 }  // namespace
@@ -486,7 +497,8 @@ void lease_state::on_renew_failed(failure why) noexcept {
   // The renewal of a lease that has ended is not written, which is no fault of the nodes.
   if (validity_.has_ended()) return end_renewals(errc::not_held);
   record_.not_renewed(why, valid_until());
-  stop_.set_renewal_failure(std::make_unique<failure>(why));
+  if (!was_cut_short(why) || !stop_.renewal_failure())
+    stop_.set_renewal_failure(std::make_unique<failure>(why));
   end_round(std::move(why));
 }
 
@@ -517,10 +529,8 @@ void lease_state::on_lost(failure why) noexcept {
   if (has_run_out && is_capped_ && runtime_->now() >= capped_from_) {
     why = why_ran_out();
   } else if (has_run_out && why.code() == errc::lost) {
-    // A round that the expiry has cut short says less than the one before it.
-    const votes last = why.votes();
-    const bool has_failed = last.refused + last.faults > last.nodes - last.quorum;
-    why = !has_failed && stop_.renewal_failure() ? why_ran_out() : with_pause(std::move(why));
+    why =
+        was_cut_short(why) && stop_.renewal_failure() ? why_ran_out() : with_pause(std::move(why));
   }
   const auto source = stop_.end(state::lost, why);
   record_end(/*is_disowned=*/source && !has_run_out);

@@ -42,7 +42,7 @@ class stop_signal {
     return validity_.has_ended() && (!source_.stop_possible() || source_.stop_requested());
   }
 
-  // Keeps the failure of the last renewal, or null after a success. Only one thread may call this.
+  // Keeps the reason why renewals fail, or null after a success. Only one thread may call this.
   void set_renewal_failure(std::unique_ptr<failure> why) {
     if (why == nullptr && renewal_failure_ == nullptr) return;
     const std::lock_guard lock(mutex_);
