@@ -3,7 +3,6 @@
 #include <functional>
 #include <optional>
 #include <string>
-#include <thread>
 #include <vector>
 
 #include "clocks.h"
@@ -148,10 +147,10 @@ TEST_P(a_suspend_before_the_write_of_a_renewal, does_not_hide_why_the_one_before
   ASSERT_FALSE(denied);
   ASSERT_TRUE(has_text(denied.error().message(), "NOPERM"));
 
-  locks.acquire_async("r", {.wait = patience, .give_up_after = 200ms})
+  locks.acquire_async("r", {.wait = patience, .give_up_after = 2s})
       .then([](const result<lease>& /*refused*/) {});
   uv_run(loop.get(), UV_RUN_NOWAIT);
-  std::this_thread::sleep_for(200ms);
+  resumed.emplace(CLOCK_BOOTTIME, 2s);
   at_a_completion = [&] {
     resumed.emplace(CLOCK_BOOTTIME, 1h);
     EXPECT_FALSE(held.held());
