@@ -74,8 +74,8 @@ if(REDLOCK_SANITIZE)  # the other tests run thousands of worlds
   set_tests_properties(sim_test PROPERTIES ENVIRONMENT "GTEST_FILTER=worlds.*")
 else()  # these test the simulator itself, and search long
   redlock_slow_cases(sim_test *.is_one_that_adopts_on_unverified_nodes_* a_shrunk_world.*)
-  redlock_shards(sim_test 2)
-  set_tests_properties(sim_test_2 PROPERTIES COST 100)
+  # tools/check runs two jobs per core on a small machine, and this one never waits.
+  set_tests_properties(sim_test PROPERTIES PROCESSORS 2)
 endif()
 set_tests_properties(sim_test PROPERTIES COST 100)  # it takes long, so it goes first
 
