@@ -54,9 +54,9 @@ failure restated(const failure& why, errc code, std::string explanation) {
       .about(why.resource());
 }
 
-// True if a round has ended before enough nodes were asked, or had answered, to rule out a quorum.
-// The failure of an earlier round then says more. A lease's expiry can cut a round short even
-// before the loop notices that expiry, since the holder's thread may see it first (C4).
+// True if too few nodes have refused or failed to explain the failure of this round. An earlier
+// round then says more. Unsent commands do not count, since a renewal stays unsent if the holder's
+// thread sees the expiry before the loop does (C4).
 bool was_cut_short(const failure& round) noexcept {
   const votes all = round.votes();
   const auto unsent = std::ranges::count(round.nodes(), answer::unsent, &node_answer::answer);
