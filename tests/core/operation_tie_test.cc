@@ -73,6 +73,36 @@ TEST(ASplitVote, IsRetriedBeyondAWaitThatIsTooShortForThat) {
   EXPECT_TRUE(c.held());
 }
 
+// The first attempt comes at the very end of the wait, which a tie-break would overrun.
+TEST(ASplitVote, IsNotRetriedAfterAWaitInTheLocalQueue) {
+  lock_config t = plain_config();
+  t.wait = 10ms;
+  conversation c(t, all_up(3), middle);
+  c.queue();
+  c.pass(9ms);
+  c.reach_head();
+  split(c, 800, 900);
+  EXPECT_EQ(c.times(event::gave_up), 1);
+  EXPECT_EQ(c.op().error(), errc::held_by_other);
+}
+
+// The lead's late reply shows that nobody waits any more, so the waiter knows of no others.
+TEST(ASplitVote, IsNotRetriedAfterAWaitInTheLeadsQueue) {
+  lock_config t = plain_config();
+  t.wait = 10ms;
+  t.fair = true;
+  conversation c(t, led_by(0), middle);
+  c.expect_others(node_set::first(1));
+  c.acquire();
+  ASSERT_EQ(c.sent(verb::join), std::vector<node_id>{0});
+  c.pass(8ms);
+  c.answer_waiting(0, answer::absent, 0);
+  c.pass(1ms);
+  split(c, 800, 900);
+  EXPECT_EQ(c.times(event::gave_up), 1);
+  EXPECT_EQ(c.op().error(), errc::held_by_other);
+}
+
 TEST(ARefusal, StandsAtOnceIfOneTokenIsOnAQuorum) {
   conversation c(plain_config());
   c.acquire();
