@@ -1,5 +1,7 @@
 // A release fails if the keys of its short hold were deleted, on real servers (R7).
 
+#include <stop_token>
+
 #include "redlock/election.h"
 #include "support/fair_queue.h"
 #include "support/live.h"
@@ -91,6 +93,63 @@ TEST(a_release_after_a_deletion, fails_with_and_repeats_a_term) {
     if (++terms == 1) delete_key(nodes, "e", 1);
   })));
   EXPECT_EQ(terms, 2);
+}
+
+TEST(a_release_without_a_deletion, succeeds_if_a_leave_wakes_a_waiter_of_another_queue) {
+  for (const lock_options& type : {lock_options{.ttl = 60s}, {.ttl = 60s, .fenced = true}}) {
+    masters nodes(5);
+    paths route(nodes);
+    paths waiters_route(nodes);
+    paths leavers_route(nodes);
+
+    // The holder has waited, so its release reserves the lock on every node.
+    connected_manager first(nodes.options());
+    lease earlier = must(first.acquire("r", type));
+    crowd holder(nodes);
+    lock_options waits = type;
+    waits.wait = wait_forever;
+    ASSERT_TRUE(holder.join(route.options(), waits));
+    const std::size_t lead = lead_of(nodes);
+    ASSERT_TRUE(succeeded(earlier.release()));
+    lease held = must(holder[0].take());
+    ASSERT_TRUE(eventually([&] { return held.nodes_held() == 5 && places(nodes).empty(); }));
+
+    // Two clients cannot reach the lead, so they queue on another node (W10).
+    waiters_route[lead].refuse();
+    lock_manager waiters_locks(waiters_route.options());
+    pending<lease> waiter(waiters_locks.acquire_async("r", asks_when_told));
+    ASSERT_TRUE(wait_for_places(nodes, 1));
+    leavers_route[lead].refuse();
+    lock_manager leavers_locks(leavers_route.options());
+    std::stop_source stop;
+    waits.stop = stop.get_token();
+    pending<lease> leaver(leavers_locks.acquire_async("r", waits));
+    ASSERT_TRUE(wait_for_places(nodes, 2));
+    ASSERT_TRUE(eventually([&] { return wakeup_connections(nodes) >= 5 + 4 + 4; }));
+    const std::size_t other = lead_of(nodes);
+
+    // One gives up. Its leave is late, and will find no entry, as after a wake-up (W9).
+    leavers_route[other].hold(direction::requests);
+    nodes[other].require({"RPOP", queue_key});
+    stop.request_stop();
+
+    // The release reaches only the two leads. The reservation must outlast a pause of this test.
+    for (std::size_t n = 0; n < nodes.size(); ++n) {
+      if (n != lead && n != other) route[n].hold(direction::requests);
+    }
+    const auto value = [&] { return nodes[other].command({"GET", key_of("r")}).text; };
+    const std::string token = value();
+    pending<void> released(held.release_async());
+    ASSERT_TRUE(eventually([&] { return value() != token; }));
+    nodes[other].require({"SET", key_of("r"), "~" + token, "PX", "60000"});
+
+    const std::size_t joins = nodes[other].calls("lpush");
+    leavers_route[other].pass(direction::requests);
+    ASSERT_TRUE(eventually([&] { return waiter.ended() || nodes[other].calls("lpush") > joins; }));
+    for (proxy& path : route) path.pass(direction::requests);
+    EXPECT_TRUE(succeeded(released.take()));
+    EXPECT_TRUE(succeeded(waiter.take()));
+  }
 }
 
 }  // namespace

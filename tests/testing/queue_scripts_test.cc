@@ -165,6 +165,28 @@ TEST_P(scripts_that_hand_over, hand_over_only_a_token_that_they_delete) {  // R7
   }
 }
 
+TEST_P(scripts_that_hand_over, pass_a_reserved_token_on_only_for_its_releaser) {  // R7, W10
+  for (const script_client& leaver : {another('b'), holder}) {
+    hold({holder});
+    join(another('c'));
+    release(holder, queueing::reserve);
+    run(leaver, {.what = script::leave});
+    EXPECT_EQ(offered_token == holder.token(), leaver.name == holder.name) << leaver.name;
+    EXPECT_EQ(take_turn(another('c')), yes);
+    release(another('c'));
+  }
+}
+
+TEST_F(scripts, a_leave_without_an_entry_passes_a_reservation_on) {  // W9
+  hold({alice});
+  join(carol);
+  release(alice, queueing::reserve);
+  now += 99ms;
+  run(bob, {.what = script::leave});
+  EXPECT_EQ(woken, "c");
+  EXPECT_EQ(ttl_ms(), 100);
+}
+
 TEST_P(scripts_that_hand_over, wake_no_waiter_past_a_new_key) {  // W3, W13
   for (const script_client& other : {bob, another('b')}) {
     woken.clear();

@@ -20,7 +20,11 @@ if was_queued and not held then
 elseif type(held) ~= 'table' then
   local reserved = held and string.match(held, '^~(%x+%.%d+@.*)$')  -- '~' and a token
   if held and not reserved and (held == '' or held ~= asked.handed) then return 1 end
-  if asked.handed == '' then asked.handed = reserved or '' end
+  if asked.handed == '' and reserved then
+    asked.handed = reserved
+    -- Only the releaser knows that its release is decided, so that its keys may be taken (R7).
+    if base_of(reserved) ~= asked.field then withhold_token(asked) end
+  end
   hand_over_string(asked, true)
   return 1
 end

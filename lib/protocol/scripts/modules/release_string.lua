@@ -50,8 +50,8 @@ local function wake_after_string_release(request, other, waiting)
   return is_ok and count or 0
 end
 
--- A node that lacks the token hands over its attempt 0, which no key carries. The node's reply then
--- tells the releaser that no waiter has taken its other keys over (R7).
+-- Hands over the token's attempt 0, which no key carries. The woken waiter then takes none of the
+-- releaser's other keys, so those that the release misses were really lost (R7).
 local function withhold_token(request)
   request.handed = string.gsub(request.handed, '%.%d+@', '.0@', 1)
 end
