@@ -1,5 +1,6 @@
 // A release fails if the keys of its short hold were deleted, on real servers (R7).
 
+#include <map>
 #include <stop_token>
 
 #include "redlock/election.h"
@@ -134,18 +135,25 @@ TEST(a_release_without_a_deletion, succeeds_if_a_leave_wakes_a_waiter_of_another
     stop.request_stop();
 
     // The release reaches only the two leads. The reservation must outlast a pause of this test.
+    std::map<std::size_t, std::size_t> late_nodes;  // with their counts of script calls
     for (std::size_t n = 0; n < nodes.size(); ++n) {
-      if (n != lead && n != other) route[n].hold(direction::requests);
+      if (n != lead && n != other) late_nodes[n] = 0;
     }
+    for (const auto& [n, calls] : late_nodes) route[n].hold(direction::requests);
     const auto value = [&] { return nodes[other].command({"GET", key_of("r")}).text; };
     const std::string token = value();
     pending<void> released(held.release_async());
     ASSERT_TRUE(eventually([&] { return value() != token; }));
     nodes[other].require({"SET", key_of("r"), "~" + token, "PX", "60000"});
 
-    const std::size_t joins = nodes[other].calls("lpush");
+    // The waiter's attempt reaches the other nodes first. If a stall has moved the waiter to yet
+    // another lead (W18), a poll causes that attempt.
+    for (auto& [n, calls] : late_nodes) calls = nodes[n].calls("evalsha");
     leavers_route[other].pass(direction::requests);
-    ASSERT_TRUE(eventually([&] { return waiter.ended() || nodes[other].calls("lpush") > joins; }));
+    for (const auto& node : late_nodes) {
+      ASSERT_TRUE(eventually(
+          [&] { return waiter.ended() || nodes[node.first].calls("evalsha") > node.second; }));
+    }
     for (proxy& path : route) path.pass(direction::requests);
     EXPECT_TRUE(succeeded(released.take()));
     EXPECT_TRUE(succeeded(waiter.take()));
