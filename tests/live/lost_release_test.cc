@@ -1,4 +1,5 @@
-// A release fails if the keys of its short hold were deleted, on real servers (R7).
+// A release fails if the keys of its short hold were deleted, but not if a waiter has taken them
+// over. On real servers (R7).
 
 #include <map>
 #include <stop_token>

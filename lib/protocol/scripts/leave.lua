@@ -22,7 +22,7 @@ elseif type(held) ~= 'table' then
   if held and not reserved and (held == '' or held ~= asked.handed) then return 1 end
   if asked.handed == '' and reserved then
     asked.handed = reserved
-    -- Only the releaser knows that its release is decided, so that its keys may be taken (R7).
+    -- Another client's release may still be under way, and would count taken keys as lost (R7).
     if base_of(reserved) ~= asked.field then withhold_token(asked) end
   end
   hand_over_string(asked, true)

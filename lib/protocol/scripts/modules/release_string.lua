@@ -51,7 +51,7 @@ local function wake_after_string_release(request, other, waiting)
 end
 
 -- Hands over the token's attempt 0, which no key carries. The woken waiter then takes none of the
--- releaser's other keys, so those that the release misses were really lost (R7).
+-- releaser's other keys, so a key that the release finds missing was really lost (R7).
 local function withhold_token(request)
   request.handed = string.gsub(request.handed, '%.%d+@', '.0@', 1)
 end
