@@ -1,6 +1,7 @@
 #!/bin/bash
-# run_test.sh: .ci/run selects the right stages, and every long stage is in a group that
-# CONTRIBUTING.md names. It works on a copy, by a relative path from another directory.
+# run_test.sh: .ci/run selects the right stages and reports their failures, and every long stage is
+# in a group that CONTRIBUTING.md names. It works on a copy, by a relative path from another
+# directory.
 set -euo pipefail
 source=$(cd "$(dirname "$0")/.." && pwd)
 work=$(mktemp -d)
@@ -52,3 +53,16 @@ expect_same "the weekly workflow runs exactly the long stages" "$long" \
   "$(clone/.ci/run --weekly | grep -oP '"stage":"\K[^"]+')"
 expect_same "groups and stages can be mixed, and no stage runs twice" \
   "$(selected_by core && echo tsan)" "$(selected_by sim core tsan)"
+
+# The default run has these two in the background, which must not hide their failures.
+for stage in lint sanitized; do
+  rm bin/bash
+  # shellcheck disable=SC2016  # for the script to expand
+  printf '#!/bin/sh\necho "output of $2"\n[ "$2" != %s ]\n' $stage >bin/bash
+  chmod +x bin/bash
+  if PATH=$work/bin:$PATH clone/.ci/run >log 2>&1 || ! grep -q "; failed: $stage\$" log; then
+    fail "the failure of $stage was not reported: $(cat log)"
+  fi
+  expect_same "each stage's output is shown once" \
+    "$(sed -n 's/^=== \([^ ]*\)$/\1/p' log)" "$(sed -n 's/^output of //p' log)"
+done
